@@ -5,11 +5,15 @@
 
 #include "muxctl/differences.h"
 
-/* Runs the command, and returns its exit status. words has an optional zone,
- * then targets, then NULL. */
+/*
+ * Runs "ddns-muxctl compare" (ddns-muxctl(8)). words has an optional zone, then
+ * targets, then NULL. Returns the exit status, which is the worst enum
+ * differences_status of any zone. Returns EXIT_CTL_ERROR, after printing an
+ * error, if a word is invalid or there is nothing to compare.
+ */
 int cmd_compare_run(struct session *session, char **words, bool is_json);
-/* Iterates over the distinct zones that the configuration names. Returns the
- * first if last is NULL, and NULL at the end. */
+/* Iterates over the distinct zones that the configuration names, except the
+ * root. Returns the first if last is NULL, and NULL at the end. */
 const struct name *cmd_compare_next_zone(
     const struct conf *conf, const struct name *last);
 

@@ -8,10 +8,11 @@
 #include "muxctl/setup_text.h"
 
 /*
- * Prints the settings for a program. subject names a target or, for Kea, a
- * client key; it may be NULL. If chosen is empty, the zones are those in conf.
- * Unless secret_file is NULL, Kea's secret is stored in that file instead of
- * being printed. Blocks while it resolves a host name. Returns the exit status.
+ * Prints the settings for the program called name (ddns-muxctl(8)). subject
+ * names a target or, for Kea, a client key; it may be NULL. If chosen is empty,
+ * the zones are those in conf. Unless secret_file is NULL, Kea's secret is
+ * stored in that file instead of being printed. Blocks while it resolves a host
+ * name. Returns the exit status: 0, or EXIT_CTL_ERROR after printing an error.
  */
 int cmd_export_run(const struct conf *conf, const char *name,
     const char *subject, const struct setup_zones *chosen,

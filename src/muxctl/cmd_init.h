@@ -9,11 +9,12 @@
 #include "muxctl/setup_text.h"
 
 /*
- * Writes file, and key files in its directory, and prints the next steps. Each
- * of targets is "NAME=ADDRESS". Kea's key is copied from key_file, or is
- * generated if that is NULL. key_file is "[ALGORITHM:NAME:]PATH", and is split
- * in place. On failure, prints an error and leaves no new file. Returns the
- * exit status.
+ * Runs "ddns-muxctl init" (ddns-muxctl(8)). Writes the configuration to file,
+ * and key files in its directory, and prints the next steps. Each of targets is
+ * "NAME=ADDRESS". Kea's key is copied from key_file, or is generated if that is
+ * NULL. key_file is "[ALGORITHM:NAME:]PATH", and is split in place. On failure,
+ * prints an error and leaves no new file. Returns the exit status: 0, or
+ * EXIT_CTL_ERROR.
  */
 int cmd_init_run(const char *file, char *key_file,
     const struct setup_zones *zones, char *const *targets, size_t ntargets);

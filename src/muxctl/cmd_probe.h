@@ -9,9 +9,13 @@
 
 #include "sync/io/session.h"
 
-/* Prints one result for each target and zone. words, which ends with NULL, may
- * name a target and then a zone. Returns the exit status: 0 if all can be used,
- * else 1, or EXIT_CTL_ERROR. */
+/*
+ * Runs "ddns-muxctl probe" (ddns-muxctl(8)), which prints one result for each
+ * target and zone. words, which ends with NULL, may name a target and then a
+ * zone. Returns the exit status: 0 if all can be used, and otherwise 1. Returns
+ * EXIT_CTL_ERROR, after printing an error, if a word is invalid or a target's
+ * client cannot be started.
+ */
 int cmd_probe_run(struct session *session, char **words, bool is_json);
 
 #endif

@@ -15,16 +15,25 @@
 
 /* Makes errors also appear on standard output, as {"error": "text"}. */
 void ctl_client_use_json(void);
-/* Prints an error, and returns EXIT_CTL_ERROR. */
+/* Prints "subject: reason" to standard error, and returns EXIT_CTL_ERROR. */
 int ctl_client_fail(const char *subject, const char *reason);
-/* Sends a request, and copies the response to the output. Returns the exit
- * status. */
+/*
+ * Sends a request to the control socket at path (lib/net/control_proto.h), and
+ * prints the response. Returns the exit status that the daemon has sent.
+ * Returns EXIT_CTL_ERROR, after printing an error, if the connection fails, the
+ * response has no status, or the output cannot be written.
+ */
 int ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE]);
-/* Sends a request. Returns a stream with the text of its response, which the
- * caller closes, or NULL without a message if it did not succeed in time. */
+/*
+ * Sends a request to the control socket at path. Returns a stream with the text
+ * of the response, which the caller closes. Returns NULL, and prints nothing,
+ * if the daemon is unreachable, does not respond within timeout_ms, or sends a
+ * status other than 0.
+ */
 FILE *ctl_client_open(const char *path,
     const char request[CONTROL_REQUEST_SIZE], unsigned timeout_ms);
-/* Sends a request and waits up to 15 s. Ignores the response and any error. */
+/* Sends a request to the control socket at path, and waits up to 15 s. Ignores
+ * the response and any error. */
 void ctl_client_notify(
     const char *path, const char request[CONTROL_REQUEST_SIZE]);
 

@@ -12,23 +12,32 @@
 #include "lib/base/json.h"
 #include "sync/io/session.h"
 
-/* Also the exit statuses of "compare" and "sync". */
+/* The result of comparing a zone. The values are also the exit statuses of
+ * "compare" and "sync" (ddns-muxctl(8)). */
 enum differences_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
 
-/* Fills diff from the session's targets, with names in canonical order. If they
- * differ, waits settle_us for updates in flight, then transfers again. */
+/*
+ * Fills diff from the session's targets, with names in canonical order. If they
+ * differ, waits settle_us for updates in flight, then transfers again. Returns
+ * ZONE_FAILED, with the cause in session->errors, if any target fails. The
+ * caller calls diff_free() in every case.
+ */
 enum differences_status differences_find(
     struct session *session, struct diff *diff, uint64_t settle_us);
 /* Prints zone, target and text to standard error; nothing if text is empty. */
 void differences_warn(
     const struct session *session, size_t target, const char *text);
-/* Prints prefix and a record in zone-file syntax. */
+/* Prints prefix and a record in zone-file syntax (RFC 1035 5.1). */
 void differences_print_rr(const char *prefix, const struct rr *rr);
-/* Prints the records that differ, grouped by the targets that have them. With a
- * source, prints the nsupdate commands that would make the others equal. */
+/*
+ * Prints the records that differ, grouped by the targets that have them. Unless
+ * source is TARGET_NONE, prints them as the nsupdate commands that would make
+ * the other targets equal to the source.
+ */
 void differences_print(
     const struct session *session, const struct diff *diff, size_t source);
-/* Prints a JSON object, also for a comparison that failed. */
+/* Prints the result of differences_find() as a JSON object, even after
+ * ZONE_FAILED. name is NULL unless the object is a member of another. */
 void differences_print_json(struct json *json, const char *name,
     const struct session *session, const struct diff *diff,
     enum differences_status status);

@@ -11,7 +11,7 @@
 
 #define EXPORT_ADDRS_MAX 16
 
-/* What the other program must know. */
+/* What a name server or Kea must know in order to work with ddns-mux. */
 struct export_data {
 	const struct conf_tsig *key;
 	const char *secret; /* base64; unused if key->is_unsigned */

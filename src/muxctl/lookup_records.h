@@ -18,7 +18,8 @@ struct record_lines {
 	size_t count;
 };
 
-/* Zeroed before use, except for the name. */
+/* The records of one name on each target. The caller sets name, and zeroes the
+ * rest. */
 struct lookup_records {
 	struct name name;
 	target_set authoritative; /* have the zone, and have responded */
@@ -38,13 +39,18 @@ struct lookup_records {
 	bool is_edited; /* the last change was a direct edit instead */
 };
 
-/* Queries the session's targets for records->name, which is in lower case.
- * Records that a wildcard supplies count as none. */
+/*
+ * Queries the session's targets for records->name, which is in lower case.
+ * Records that a wildcard supplies count as none. A target that fails or lacks
+ * the zone is left out of records->authoritative. Blocks, and changes
+ * session->zone.
+ */
 void lookup_records_query(
     struct session *session, struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
-/* Returns whether the name has this address. */
+/* Returns whether the name has this address on the first target that has any
+ * records for it. */
 bool lookup_records_have_address(
     const struct lookup_records *records, const struct addr *address);
 /* Returns whether any target has a PTR record with this lower-case name. */

@@ -6,7 +6,8 @@
 #include "muxctl/lookup_records.h"
 
 #define HOST_REVERSES_MAX 8
-/* An older failure does not explain why a registered name lacks an address. */
+/* A failure older than this does not explain why a registered name lacks an
+ * address. */
 #define HOST_PROBLEM_AGE_MAX_S 86400
 
 /* The answer to "why is this host not in DNS?" */
@@ -16,13 +17,13 @@ enum lookup_verdict {
 	HOST_TAKEN_BY_STATIC,
 	HOST_TAKEN_BY_CLIENT,
 	HOST_REJECTED, /* by a name server */
-	HOST_FAILED, /* its update, for another reason */
+	HOST_FAILED, /* its update has failed for another reason */
 	HOST_NO_ZONE,
 	HOST_NO_KEY,
 	HOST_UNKNOWN
 };
 
-/* The evidence. */
+/* What the targets and the daemon know about one host. */
 struct host {
 	struct addr address; /* that was looked up; AF_UNSPEC: a name was */
 	struct lookup_records forward; /* name.len 0: no name is known */
@@ -34,14 +35,18 @@ struct host {
 	uint64_t now_s; /* Unix time */
 };
 
-/* Returns the forward records, or the reverse ones if no name is known. */
+/* Returns a host's forward records, or the records of its first reverse name if
+ * no host name is known. */
 const struct lookup_records *lookup_verdict_subject(const struct host *host);
-/* Returns whether the targets that responded have the same records. */
+/* Returns whether the targets that responded have the same forward and reverse
+ * records of a host. */
 bool lookup_verdict_is_equal(const struct host *host);
-/* Returns the verdict, and appends it to text as one sentence. */
+/* Returns why a host is or is not in DNS, and appends the explanation to text
+ * as one sentence. */
 enum lookup_verdict lookup_verdict_judge(
     const struct host *host, const struct conf *conf, struct sbuf *text);
-/* Returns in words what identifies a client with this type of DHCID. */
+/* Returns a static text that says what identifies a client with this type of
+ * DHCID (RFC 4701 3.3). */
 const char *lookup_verdict_dhcid_text(uint32_t dhcid_type);
 
 #endif

@@ -28,9 +28,14 @@ void probe_client_free(struct probe_client *client);
 /* Sends a request, which must stay valid until probe_client_wait() returns. */
 void probe_client_send(
     struct probe_client *client, const struct request *request);
-/* Waits for the result of that request. */
+/*
+ * Waits for the result of the request from probe_client_send(). A failure, such
+ * as a timeout, is in the result's cause. A valid response is stored in
+ * client->response.
+ */
 struct probe_step probe_client_wait(struct probe_client *client);
-/* Sends a request, and waits for its result. */
+/* Sends a request, and waits for its result. A failure, such as a timeout, is
+ * in the result's cause. A valid response is stored in client->response. */
 struct probe_step probe_client_exchange(
     struct probe_client *client, const struct request *request);
 

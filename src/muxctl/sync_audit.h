@@ -9,14 +9,18 @@
 
 #include "sync/io/session.h"
 
-/* Notes who runs the command. Call before dropping privileges. */
+/* Opens syslog, and notes who runs "ddns-muxctl sync". Call before dropping
+ * privileges. */
 void sync_audit_open(void);
-/* Logs a change to a target in the session's zone. The class of rr selects the
- * operation (RFC 2136 2.5). is_certain is false if no response came. */
+/*
+ * If audit_log is set, logs a change to a target in the session's zone
+ * (ddns-mux(8), "Audit log"). The class of rr selects the operation
+ * (RFC 2136 2.5). is_certain is false if no response came.
+ */
 void sync_audit_record(const struct session *session, size_t target,
     const struct rr *rr, bool is_certain);
-/* Logs that a target's marker was replaced. Overwrites the session's
- * request. */
+/* If audit_log is set, logs that a target's marker was replaced. Overwrites the
+ * session's request. */
 void sync_audit_marker(
     struct session *session, size_t target, const struct marker *marker);
 

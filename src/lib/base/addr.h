@@ -34,20 +34,23 @@ struct prefix {
 
 /*
  * Parses "192.0.2.1:53" or "[2001:db8::1]:53". The port is optional unless
- * default_port is 0.
+ * default_port is 0. Returns false, with *out unchanged, if the text is
+ * invalid.
  */
 bool addr_parse(const char *text, uint16_t default_port, struct addr *out);
 /*
  * Parses "ns1.example.org:53"; the port is optional. Accepts the names of
  * RFC 1123 2.1, and underscores, but nothing that resembles a mistyped IPv4
- * address. Sets *out to an AF_UNSPEC address that has only the port.
+ * address. Copies the name to host, and sets *out to an AF_UNSPEC address that
+ * has only the port. Returns false, and sets neither, if the text is invalid.
  */
 bool addr_parse_host_name(const char *text, uint16_t default_port,
     char host[ADDR_HOST_SIZE], struct addr *out);
-/* Parses "192.0.2.0/24" or a single address, and clears the host bits. */
+/* Parses "192.0.2.0/24" or a single address, and clears the host bits. Returns
+ * false, with *out unchanged, if the text is invalid. */
 bool prefix_parse(const char *text, struct prefix *out);
 
-/* Returns the size of the sockaddr, for socket calls. */
+/* Returns the size of the sockaddr in bytes, for socket calls. */
 socklen_t addr_len(const struct addr *addr);
 /* Returns the port in host byte order. */
 uint16_t addr_port(const struct addr *addr);
@@ -63,16 +66,19 @@ bool addr_same_source(const struct addr *a, const struct addr *b);
 int addr_cmp(const struct addr *a, const struct addr *b);
 /* Returns whether the address is 0.0.0.0 or ::. */
 bool addr_is_wildcard(const struct addr *addr);
-/* Converts an IPv4-mapped address (RFC 4291 2.5.5.2) to AF_INET. */
+/* Converts an IPv4-mapped address (RFC 4291 2.5.5.2) to AF_INET. Other
+ * addresses are unchanged. */
 void addr_unmap(struct addr *addr);
 /* Returns whether addr has the family of the prefix and is within it. */
 bool prefix_contains(const struct prefix *prefix, const struct addr *addr);
 
 /* Formats an address in the syntax of addr_parse(). Returns buf. */
 const char *addr_text(const struct addr *addr, char buf[ADDR_TEXT_MAX]);
-/* Formats an address without brackets, scope or port. Returns the text. */
+/* Formats an address without brackets, scope or port. Returns buf, or the
+ * static string "unknown" if the address is neither IPv4 nor IPv6. */
 const char *addr_host_text(const struct addr *addr, char buf[ADDR_TEXT_MAX]);
-/* Parses such a text. Returns false, with *out unchanged, if it is invalid. */
+/* Parses an address without brackets or port, such as "2001:db8::1". Returns
+ * false, with *out unchanged, if the text is invalid. */
 bool addr_parse_bare(const char *text, struct addr *out);
 /* Formats a prefix as ADDRESS/LENGTH. Returns buf. */
 const char *prefix_text(const struct prefix *prefix, char buf[ADDR_TEXT_MAX]);

@@ -11,24 +11,25 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* The caller sets out and zeroes the rest. */
+/* A JSON writer. The caller sets out and zeroes the rest. */
 struct json {
 	FILE *out;
 	unsigned depth; /* open objects and arrays */
 	bool needs_comma; /* the innermost of them is not empty */
 };
 
-/* Opens an object. */
+/* Opens an object (RFC 8259 4). name is NULL unless it is an object's
+ * member. */
 void json_begin_object(struct json *json, const char *name);
-/* Closes it. The outermost one is followed by a newline. */
+/* Closes the current object. The outermost one is followed by a newline. */
 void json_end_object(struct json *json);
-/* Opens an array. */
+/* Opens an array (RFC 8259 5). name is NULL unless it is an object's member. */
 void json_begin_array(struct json *json, const char *name);
-/* Closes it. */
+/* Closes the current array. */
 void json_end_array(struct json *json);
 
-/* Writes a string, or null if text is NULL. Bytes other than printable ASCII
- * are escaped as the code point of the same value. */
+/* Writes a string (RFC 8259 7), or null if text is NULL. Bytes other than
+ * printable ASCII are escaped as the code point of the same value. */
 void json_string(struct json *json, const char *name, const char *text);
 /* Writes a number that is formatted already, or null if text is NULL. */
 void json_number(struct json *json, const char *name, const char *text);

@@ -44,7 +44,7 @@ struct log_rate {
 
 /* A log message from a worker to the parent. The NUL is not sent. */
 struct log_packet {
-	uint8_t kind; /* enum log_level, or one of the following */
+	uint8_t kind; /* enum log_level, LOG_RECORD or LOG_DROPPED */
 	char text[LOG_LINE_MAX];
 };
 
@@ -66,7 +66,8 @@ void log_set_level(enum log_level max);
 bool log_level_parse(const char *text, enum log_level *level);
 /* In a new process: discards the inherited queue and counters. */
 void log_after_fork(void);
-/* Redirects the log to syslog, facility LOG_DAEMON. */
+/* Redirects the log to syslog, facility LOG_DAEMON. Calls log_drain() first. If
+ * syslog cannot be reached, later lines count as dropped. */
 void log_to_syslog(void);
 /*
  * Redirects a new process's log to the parent through socket fd. A sandboxed
@@ -88,10 +89,11 @@ void log_record(const char *text);
  * reservations and queued lines would exceed its share (lib/base/share.h).
  */
 bool log_reserve(size_t account, size_t size);
-/* Like log_record(), for a line that the account has reserved space for. */
+/* Logs a change to a resource record as a notice, whatever the log level, in
+ * space that the account has reserved with log_reserve(). */
 void log_record_reserved(size_t account, const char *text);
-/* Ends a reservation. Its lines count for the account until they are written.
- */
+/* Releases size bytes that log_reserve() has reserved. The lines that were
+ * queued meanwhile count for the account until they are written. */
 void log_unreserve(size_t account, size_t size);
 
 /* In the parent: logs a line received from the worker with this index. kind is
@@ -105,7 +107,7 @@ bool log_is_enabled(enum log_level level);
 void log_line(enum log_level level, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Writes the queued lines that the reader accepts now. Returns when to call it
- * again (mono_us), or UINT64_MAX. */
+ * again (mono_us), or UINT64_MAX if nothing is left. */
 uint64_t log_flush(void);
 /* Waits up to 5 s for the queue to empty, unless the reader has stalled. Call
  * only while no other thread runs. */
@@ -126,6 +128,7 @@ uint64_t log_dropped(void);
 bool log_rate_allow(
     struct log_rate *rate, uint64_t now_us, unsigned *suppressed);
 
+/* Shorthands for log_line() at each level. */
 #define log_error(...) log_line(LEVEL_ERROR, __VA_ARGS__)
 #define log_warn(...) log_line(LEVEL_WARNING, __VA_ARGS__)
 #define log_notice(...) log_line(LEVEL_NOTICE, __VA_ARGS__)

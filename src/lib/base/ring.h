@@ -10,7 +10,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* The caller sets data and size, and zeroes the rest. Units are bytes. */
+/* A queue of bytes. The caller sets data and size, and zeroes the rest. Units
+ * are bytes. */
 struct ring {
 	uint8_t *data;
 	size_t size;
@@ -20,7 +21,8 @@ struct ring {
 
 /* Appends len bytes; at most ring->size - ring->len. */
 void ring_push(struct ring *ring, const void *data, size_t len);
-/* Copies len queued bytes to out, starting offset bytes after the oldest. */
+/* Copies len queued bytes to out, starting offset bytes after the oldest.
+ * offset + len must not exceed ring->len. */
 void ring_peek(const struct ring *ring, size_t offset, void *out, size_t len);
 /* Removes the oldest len bytes; at most ring->len. */
 void ring_pop(struct ring *ring, size_t len);

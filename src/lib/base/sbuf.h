@@ -21,11 +21,12 @@ struct sbuf {
 
 /* Starts an empty string in buf (cap bytes). */
 void sbuf_init(struct sbuf *sbuf, char *buf, size_t cap);
-/* Appends formatted text. */
+/* Appends formatted text. Sets sbuf->truncated on overflow. */
 void sbuf_addf(struct sbuf *sbuf, const char *fmt, ...) PRINTF_LIKE(2, 3);
-/* Appends len characters, none of which is a NUL. */
+/* Appends len characters, none of which is a NUL. Sets sbuf->truncated on
+ * overflow. */
 void sbuf_add_len(struct sbuf *sbuf, const char *text, size_t len);
-/* Appends a string. */
+/* Appends a string. Sets sbuf->truncated on overflow. */
 void sbuf_add(struct sbuf *sbuf, const char *text);
 
 #endif

@@ -9,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Returns the hash of len bytes under a secret 128-bit key. */
+/* Returns the SipHash-2-4 of len bytes under a secret 128-bit key. */
 uint64_t siphash(const uint64_t key[2], const uint8_t *data, size_t len);
 
 #endif

@@ -6,7 +6,8 @@
 #include <pthread.h>
 #include <stdbool.h>
 
-/* Zeroed before use, and not moved while the thread runs. */
+/* A thread. The struct is zeroed before use, and must not move while the thread
+ * runs. */
 struct thread {
 	pthread_t id;
 	bool is_running;
@@ -16,7 +17,8 @@ struct thread {
 
 /* Calls run(arg) in a new thread. Returns false and sets errno on failure. */
 bool thread_start(struct thread *thread, void (*run)(void *arg), void *arg);
-/* Waits until run has returned. Does nothing if the thread was not started. */
+/* Waits until the thread's function has returned. Does nothing if the thread
+ * was not started. */
 void thread_join(struct thread *thread);
 
 #endif

@@ -146,7 +146,7 @@ enum conf_unsigned_queries {
 #define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
 #define CONF_USER_DEFAULT SERVICE_USER /* set by configure */
 
-/* The settings are described in ddns-mux.conf(5). */
+/* A loaded configuration. The settings are described in ddns-mux.conf(5). */
 struct conf {
 	size_t used_size; /* bytes allocated from the start of the block */
 	size_t block_size;
@@ -198,24 +198,30 @@ struct conf_sink {
 	void *arg;
 };
 
-/* Allocates an empty configuration. Returns NULL if out of memory. */
+/* Allocates an empty configuration, which the caller frees with conf_free().
+ * Returns NULL if out of memory. */
 struct conf *conf_new(void);
-/*
- * Parses and validates a file into an empty conf. Returns false if an error was
- * reported; conf can then only be freed.
- */
+/* Parses and validates a file (ddns-mux.conf(5)) into an empty conf. Returns
+ * false after reporting the errors to sink; conf can then only be freed. */
 bool conf_load(
     struct conf *conf, const char *file, const struct conf_sink *sink);
-/* Opens file for conf_load_copy(). Returns -1 and sets errno on failure. */
+/* Opens file for conf_load_copy(). Returns the descriptor, or -1 with errno. */
 int conf_open(const char *file);
-/* Like conf_load(), but reads fd, which it closes, and resolves relative paths
- * as if the file were CONF_FILE_DEFAULT. Diagnostics still name file. */
+/*
+ * Loads a file that is to be installed as CONF_FILE_DEFAULT, and resolves its
+ * relative paths as if it were there. Reads fd, and closes it; file is the name
+ * in diagnostics. Returns false after reporting the errors to sink; conf can
+ * then only be freed.
+ */
 bool conf_load_copy(
     struct conf *conf, const char *file, int fd, const struct conf_sink *sink);
-/* Copies the setting "user" of file, or its default if the file lacks it or
- * cannot be parsed, either in place or as a copy. Validates nothing. */
+/*
+ * Copies the setting "user" of file into user (size bytes). Included files are
+ * sought beside file, and then in CONF_DIR_DEFAULT. Copies the default if the
+ * file lacks the setting or cannot be parsed. Validates and reports nothing.
+ */
 void conf_find_user(const char *file, char *user, size_t size);
-/* Unmaps the unused part of the memory block. */
+/* Unmaps the memory that a loaded configuration does not use. */
 void conf_shrink(struct conf *conf);
 /* Erases the secrets and frees conf, which may be NULL. */
 void conf_free(struct conf *conf);
@@ -243,7 +249,8 @@ const struct addr *conf_find_listener(
 /* Returns whether any target has a source_address. */
 bool conf_has_source_address(const struct conf *conf);
 
-/* Prints all settings in canonical file syntax, with secrets masked. */
+/* Prints all settings in the syntax of ddns-mux.conf(5), with secrets
+ * masked. */
 void conf_print(const struct conf *conf, FILE *out);
 
 #define CONF_SUMMARY_MAX 400
@@ -268,7 +275,8 @@ bool conf_is_synced(const struct conf *conf, const struct name *zone);
  * (doc/design/SYNC.md 2, rule 6).
  */
 size_t conf_edit_source(const struct conf *conf, const struct name *zone);
-/* Returns whether name is at or below _ddns-mux in a synced zone. */
+/* Returns whether name is at or below _ddns-mux in a synced zone
+ * (doc/design/SYNC.md 4). */
 bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 
 /* Returns the innermost zone of the set that contains name, or NULL. */

@@ -99,7 +99,8 @@ extern const struct conf_table conf_table_client; /* struct conf_client */
 extern const struct conf_table conf_table_target; /* struct conf_target */
 extern const struct conf_table conf_table_tsig; /* struct conf_tsig */
 
-/* Formats a diagnostic and passes it to the sink. */
+/* Formats a diagnostic and passes it to the sink, with the location of the
+ * setting "at" (NULL: the whole file). A CONF_ERROR makes the load fail. */
 void conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
     const config_setting_t *at, const char *fmt, ...) PRINTF_LIKE(4, 5);
 #define conf_diag_error(ctx, at, ...) \
@@ -115,20 +116,28 @@ void conf_diag_check_mode(
     struct conf_ctx *ctx, const config_setting_t *at, bool is_key);
 /* Returns whether a file of this mode is too widely readable for a secret. */
 bool conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode);
-/* Returns the path for a libconfig source name (NULL: the main file). */
+/* Returns the path for a libconfig source name (NULL: the main file). The
+ * result is buf, source or ctx->file. */
 const char *conf_diag_path(
     const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX]);
 
-/* Parses a group into the zeroed struct at base, and applies defaults. */
+/* Parses a group into the zeroed struct at base, and applies defaults. Reports
+ * each unknown, missing or invalid setting as an error. */
 void conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
     const struct conf_table *table, void *base);
-/* Allocates count items in the configuration's block. Returns NULL on error. */
+/* Allocates count zeroed items of size bytes in the configuration's block.
+ * Returns NULL, after reporting an error, if the block is full. */
 void *conf_setting_alloc(struct conf_ctx *ctx, const config_setting_t *at,
     size_t count, size_t size);
-/* Copies text into the configuration's block. Returns NULL on error. */
+/* Copies text into the configuration's block. Returns NULL, after reporting an
+ * error, if the block is full. */
 char *conf_setting_strdup(
     struct conf_ctx *ctx, const config_setting_t *at, const char *text);
-/* Like conf_setting_strdup(), but resolves a relative path against ctx->dir. */
+/*
+ * Copies a path into the configuration's block, and resolves it against
+ * ctx->dir if it is relative. Returns NULL, after reporting an error, if the
+ * path is too long or the block is full.
+ */
 char *conf_setting_path(
     struct conf_ctx *ctx, const config_setting_t *at, const char *name);
 /*
@@ -146,19 +155,26 @@ const void *conf_setting_items(
 /* Returns a member's string value, or NULL if absent or not a string. */
 const char *conf_setting_text(const config_setting_t *group, const char *name);
 
-/* Parses a key's name, algorithm and secret into a struct conf_tsig. */
+/*
+ * Parses a key's name, algorithm and secret into a struct conf_tsig
+ * (ddns-mux.conf(5), "Key settings"). Reports errors and warnings to the sink.
+ */
 void conf_tsig_read(
     struct conf_ctx *ctx, const config_setting_t *group, void *tsig);
 
 /* Returns the algorithm as configured, or NULL if it was invalid. */
 const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);
 
-/* Reads the key called name from the file at path; "at" is the key_file
- * setting. Returns false after reporting an error. */
+/*
+ * Reads the key called name from the file at path; "at" is the key_file
+ * setting. Returns false after reporting an error. The caller erases *out in
+ * either case.
+ */
 bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out);
 
-/* Validates constraints between settings, and sorts the client keys. */
+/* Validates constraints between settings, and sorts the client keys. Reports
+ * errors and warnings to the sink. */
 void conf_check(struct conf_ctx *ctx);
 
 /* Prints the value of a setting in the struct at base, indented by depth. */

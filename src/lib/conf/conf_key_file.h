@@ -13,8 +13,11 @@ struct conf_key_file {
 	const char *secret; /* in base64 */
 };
 
-/* Reads a file that has exactly one key, or only a secret. Does not validate
- * the values. Returns an error message, or NULL on success. */
+/*
+ * Reads a file that has exactly one key, or only a secret. Does not validate
+ * the values. Returns NULL on success. Returns an error message if the file is
+ * unreadable, too large, group- or world-writable, or malformed.
+ */
 const char *conf_key_file_read_single(
     const char *path, struct conf_key_file *out);
 

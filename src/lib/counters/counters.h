@@ -27,7 +27,8 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/name.h"
 
-/* Ends a message. "ddns-muxctl lookup" itself omits it. */
+/* The advice at the end of a cause's message. "ddns-muxctl lookup" omits it
+ * from its own output. */
 #define STATS_SEE_LOOKUP "; see \"ddns-muxctl lookup\""
 
 /* The properties of a cause in STATS_LIST. */
@@ -499,7 +500,7 @@ enum key_counter counters_key_cause(enum counter cause);
 enum key_counter counters_key_rcode(enum rcode rcode);
 
 /* Returns whether the client of a key has a wrong secret, algorithm or clock,
- * given the key's statistics of all workers. */
+ * given the key's statistics of all workers. now_us is from mono_us(). */
 bool counters_key_has_fault(const struct key_stats *key, uint64_t now_us);
 
 /* Counts a response sent to a client. */
@@ -528,7 +529,8 @@ enum frame_block {
 };
 
 #define STATS_VALUES_MAX 63
-/* The halves overlap if the number of values is odd. */
+/* A worker's counters and gauges are sent in two halves of this many values.
+ * The halves overlap if the total is odd. */
 #define BLOCK_WORKER_VALUES (((int)STAT_COUNT + GAUGE_COUNT + 1) / 2)
 #define BLOCK_WORKER_OFFSET(half) \
 	(((int)STAT_COUNT + GAUGE_COUNT) / 2 * sizeof(uint64_t) * (half))
@@ -571,8 +573,8 @@ bool counters_add_key(
 /* Encodes what a target has missed as a FRAME_MISSED. */
 void counters_encode_missed(size_t target, const struct missed_updates *missed,
     struct stats_frame *frame);
-/* Adds a FRAME_MISSED to its target's element of missed. Returns false, and
- * changes nothing, if the frame is invalid. */
+/* Adds a FRAME_MISSED to its target's element of missed, an array of ntargets.
+ * Returns false, and changes nothing, if the frame is invalid. */
 bool counters_add_missed(const struct stats_frame *frame,
     struct missed_updates *missed, size_t ntargets);
 

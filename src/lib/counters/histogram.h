@@ -13,7 +13,8 @@
 /* Returns the first bucket whose upper bound is at least us microseconds. */
 unsigned histogram_bucket(uint64_t us);
 
-/* Returns a bucket's upper bound in seconds, or "+Inf", as a static string. */
+/* Returns a bucket's upper bound in seconds, or "+Inf", as a static string.
+ * bucket must be less than HISTOGRAM_BUCKETS. */
 const char *histogram_bound(unsigned bucket);
 
 /* Returns histogram_bound() of the bucket that contains the given percentile,

@@ -53,7 +53,8 @@ struct problem_list {
 	bool has_overflowed; /* some problems are missing */
 };
 
-/* Appends the cause in words, and the remedy if there is one. */
+/* Appends the targets of a problem, its cause in words, and the remedy if there
+ * is one. The cause must have a counters_message(). */
 void problem_add_reason(
     struct sbuf *text, const struct problem *problem, const struct conf *conf);
 /* Encodes a problem as a FRAME_PROBLEM. */

@@ -9,7 +9,9 @@
 #include "lib/base/json.h"
 #include "lib/counters/problem.h"
 
+/* The number of problems shown by "ddns-muxctl status". */
 #define PROBLEMS_IN_STATUS 3
+/* The number shown on the status page, and by "ddns-muxctl lookup". */
 #define PROBLEMS_ON_PAGE 10
 /* Precedes the exported problems if some are missing. */
 #define PROBLEM_TEXT_OVERFLOW "overflow\n"
@@ -24,7 +26,10 @@ void problem_text_print_json(
 
 /* Writes all entries, a line each, for problem_text_import(). */
 void problem_text_export(FILE *out, const struct problem_list *list);
-/* Parses such a line, which it changes. Returns false if it is invalid. */
+/*
+ * Parses a line from problem_text_export(), which it splits in place. Returns
+ * false, with *entry undefined, if the line is invalid or its cause is unknown.
+ */
 bool problem_text_import(char *line, struct problem_entry *entry);
 
 #endif

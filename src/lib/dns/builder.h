@@ -20,16 +20,18 @@ struct builder {
 };
 
 /*
- * Starts a message in buf (DNS_MSG_MAX bytes) with its question or zone
- * section. Space for a TSIG record is reserved.
+ * Starts a message in buf (DNS_MSG_MAX bytes) with its question or zone section
+ * (RFC 1035 4.1.2, RFC 2136 2.3). Space for a TSIG record is reserved. The ID
+ * is 0, and the class is IN.
  */
 void builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
     const struct name *name, uint16_t type);
-/* Appends a record. Sections must be written in order. */
+/* Appends a record (RFC 1035 4.1.3). Sections must be written in order. If the
+ * record does not fit or has malformed RDATA, builder_end() fails. */
 void builder_add(
     struct builder *builder, enum msg_section section, const struct rr *rr);
-/* Returns the length of the message and parses it into *msg, or returns 0 if it
- * is too large or has malformed RDATA. */
+/* Completes the message, parses it into *msg, and returns its length in octets.
+ * Returns 0 if it is too large or has malformed RDATA. */
 size_t builder_end(struct builder *builder, struct msg *msg);
 
 #endif

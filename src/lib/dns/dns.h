@@ -23,6 +23,7 @@
 #define DNS_RCODE(flags) ((unsigned)(flags)&0xf)
 #define DNS_OPCODE_FLAGS(opcode) ((opcode) << 11)
 
+/* Opcodes (RFC 1035 4.1.1, RFC 2136 1.3). */
 #define OPCODE_QUERY 0
 #define OPCODE_UPDATE 5
 
@@ -42,6 +43,7 @@ enum rcode {
 	RCODE_BADVERS = 16 /* extended RCODE (RFC 6891 6.1.3) */
 };
 
+/* Types, from the IANA registry "Resource Record (RR) TYPEs". */
 #define TYPE_A 1
 #define TYPE_NS 2
 #define TYPE_CNAME 5
@@ -76,6 +78,7 @@ enum rcode {
 #define TYPE_CAA 257
 #define TYPE_LUA 65402 /* PowerDNS: a script that the server executes */
 
+/* Classes (RFC 1035 3.2.4 and 3.2.5, RFC 2136 1.3). */
 #define CLASS_IN 1
 #define CLASS_NONE 254
 #define CLASS_ANY 255

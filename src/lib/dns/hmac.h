@@ -28,7 +28,7 @@ enum hmac_hash {
 	HASH_SHA512
 };
 
-/* A TSIG algorithm. */
+/* A TSIG algorithm (RFC 8945 6). */
 struct hmac_alg {
 	const char *text; /* name in the configuration */
 	struct name wire; /* name in TSIG records, in lower case */
@@ -49,23 +49,29 @@ const struct hmac_alg *hmac_alg_by_text(const char *text);
 /* Returns the algorithm after alg (NULL: the first), or NULL at the end. */
 const struct hmac_alg *hmac_alg_next(const struct hmac_alg *alg);
 
+/* An HMAC context (RFC 2104) for one key. */
 struct hmac;
 
 /*
- * Returns a context with a copy of the key, which the caller frees, or NULL if
- * out of memory or libcrypto does not support the hash.
+ * Returns a context with a copy of the key (key_len bytes). The caller frees it
+ * with hmac_free(). Returns NULL if out of memory or libcrypto does not support
+ * the hash.
  */
 struct hmac *hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len);
 /* Frees a context, which may be NULL. */
 void hmac_free(struct hmac *hmac);
-/* Computes the untruncated MAC of the concatenated parts. */
+/* Computes the untruncated MAC of the concatenated parts (RFC 2104 2). Returns
+ * false if libcrypto fails. */
 bool hmac_compute(struct hmac *hmac, const struct hmac_part *parts,
     size_t nparts, uint8_t mac[HMAC_MAC_MAX]);
-/* Starts an incremental computation, discarding any previous one. */
+/* Starts to compute a MAC incrementally, and discards any previous input.
+ * Returns false if libcrypto fails. */
 bool hmac_begin(struct hmac *hmac);
-/* Adds len bytes to the input. */
+/* Adds len bytes to the MAC that hmac_begin() has started. Returns false if
+ * libcrypto fails. */
 bool hmac_add(struct hmac *hmac, const void *data, size_t len);
-/* Finishes the computation and stores the untruncated MAC. */
+/* Finishes the MAC that hmac_begin() has started, and stores it untruncated.
+ * Returns false if libcrypto fails. */
 bool hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX]);
 
 #define HMAC_SHA256_LEN 32
@@ -73,7 +79,7 @@ bool hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX]);
 bool hmac_plain_sha256(
     const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN]);
 
-/* Returns whether two MACs are equal, in constant time. */
+/* Returns whether two MACs of len octets are equal, in constant time. */
 bool hmac_is_equal(const uint8_t *a, const uint8_t *b, size_t len);
 
 #endif

@@ -42,7 +42,7 @@ struct rr {
 	struct rd rdata; /* bounded to the RDATA; points into the message */
 };
 
-/* The EDNS OPT record. */
+/* The EDNS OPT record (RFC 6891 6.1.2). */
 struct msg_opt {
 	uint16_t udp_size;
 	uint8_t version;
@@ -83,32 +83,48 @@ struct msg {
 enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 
 /*
- * Parses a message. MSG_SHORT (invalid length) leaves *msg unset; MSG_FORMERR
- * sets the header fields, and the zone if has_zone.
+ * Parses a message of len octets (RFC 1035 4.1, RFC 2136 2). Returns MSG_SHORT,
+ * with *msg unset, if len is below DNS_HEADER_LEN or above DNS_MSG_MAX. Returns
+ * MSG_FORMERR if a section is malformed, a TSIG record is not last, or data
+ * follows the last record. Only the header fields are then valid, and the zone
+ * if has_zone is set.
  */
 enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *msg);
-/* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. */
+/* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. The
+ * results are those of msg_parse(). */
 enum msg_result msg_parse_trusted(
     const uint8_t *wire, size_t len, struct msg *msg);
 
-/* Appends an OPT record without options: RFC 6891 6.1.2. */
+/*
+ * Appends an OPT record without options, with the upper bits of rcode
+ * (RFC 6891 6.1.2 and 6.1.3). The caller sets ARCOUNT. Sets writer->failed on
+ * overflow.
+ */
 void msg_write_opt(struct wr *writer, enum rcode rcode, bool dnssec_ok);
 
-/* Reads one record. Fails the cursor if the record is malformed. */
+/* Reads one record (RFC 1035 4.1.3), without validating its RDATA. Sets
+ * reader->failed if the record is truncated or its owner is malformed. */
 void rr_read(struct rd *reader, struct rr *rr);
 
-/* Returns whether the zone section has exactly one, well-formed entry. */
+/* Returns whether the zone or question section has exactly one entry, which is
+ * well-formed (RFC 2136 3.1.1). */
 bool msg_zone_is_single(const struct msg *msg);
 
 /* The result of msg_find_answer(). */
 enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
 
-/* Finds the first record of the queried name and type in a response; CNAMEs are
- * not followed. MSG_ANSWER_FAILED: the response is malformed, has no AA, or has
- * no answers and an RCODE other than NOERROR or NXDOMAIN. */
+/*
+ * Finds the first answer of the queried name and type in a response of len
+ * octets. CNAMEs are not followed. With MSG_ANSWER_FOUND, rr->rdata points into
+ * wire. Returns MSG_ANSWER_FAILED if the response is malformed, has no
+ * question, has no AA, or has no answers and an RCODE other than NOERROR or
+ * NXDOMAIN. Otherwise returns MSG_ANSWER_NONE.
+ */
 enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
-/* Finds the answer to an SOA query as msg_find_answer() does, and its serial
- * (RFC 1035 3.3.13). Returns false if there is none. */
+/*
+ * Sets *soa and *serial from the response to an SOA query (RFC 1035 3.3.13).
+ * Returns false if the response is malformed, has no AA, or lacks the record.
+ */
 bool msg_find_soa(
     const uint8_t *data, size_t len, struct rr *soa, uint32_t *serial);
 /* Returns the SERIAL of an SOA record (RFC 1035 3.3.13), or 0 if malformed. */

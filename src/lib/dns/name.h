@@ -33,10 +33,11 @@ struct name {
  * the root.
  */
 void name_read(struct rd *reader, struct name *out);
-/* Writes a name without compression. */
+/* Writes a name without compression (RFC 1035 3.1). Sets writer->failed on
+ * overflow. */
 void name_write(struct wr *writer, const struct name *name);
 
-/* Converts ASCII letters to lower case. */
+/* Converts the ASCII letters of a name to lower case (RFC 4343 3). */
 void name_lower(struct name *name);
 /* Returns the FNV-1a hash of a name in lower case. A peer can choose names that
  * collide. */
@@ -45,21 +46,21 @@ uint32_t name_checksum(const struct name *name);
 bool name_is_root(const struct name *name);
 /* Returns whether a label of name contains a zero octet. */
 bool name_has_nul(const struct name *name);
-/* Returns whether two names are equal, ignoring case (RFC 4343). */
+/* Returns whether two names are equal, ignoring case (RFC 4343 3). */
 bool name_eq(const struct name *a, const struct name *b);
 /* Returns whether name is at or below zone, ignoring case. */
 bool name_is_subdomain(const struct name *name, const struct name *zone);
-/* Compares lowercase names by length, then bytewise (not DNSSEC order). */
+/* Compares lowercase names by length, then bytewise (not DNSSEC order). The
+ * result is negative, zero or positive, as with memcmp(). */
 int name_cmp(const struct name *a, const struct name *b);
 
-/*
- * Parses presentation format (RFC 1035 5.1); the final dot is optional. Returns
- * false if the name is invalid.
- */
+/* Parses presentation format (RFC 1035 5.1); the final dot is optional. Returns
+ * false, with *out undefined, if the name is invalid. */
 bool name_from_text(const char *text, struct name *out);
 /* Writes an octet as \DDD (RFC 1035 5.1), without a NUL. Returns the length. */
 size_t name_escape_octet(uint8_t octet, char out[NAME_ESCAPE_LEN]);
-/* Formats a name with the final dot, escaped for safe logging. Returns buf. */
+/* Formats a name in presentation format (RFC 1035 5.1), with the final dot, and
+ * escaped for safe logging. Returns buf. */
 const char *name_text(const struct name *name, char buf[NAME_TEXT_MAX]);
 
 #endif

@@ -10,24 +10,26 @@
 #include "lib/dns/msg.h"
 
 #define TYPE_TEXT_MAX 10 /* "TYPE65535" */
-/* Worst case: every octet as \DDD, plus quotes and separators. */
+/* The bytes that rdata_add_text() can need: every octet as \DDD, plus quotes
+ * and separators. */
 #define RDATA_TEXT_MAX (4 * 65535 + 1024)
 
-/* Returns a static mnemonic, e.g. "NOERROR"; else "RCODE11" to "RCODE>16". */
+/* Returns the mnemonic of an RCODE as a static string, such as "NOERROR". Other
+ * values give "RCODE11" to "RCODE15", or "RCODE>16". */
 const char *rcode_text(unsigned rcode);
 
-/* Returns a type's mnemonic or, in buf, a generic name such as "TYPE65280". */
+/* Returns a type's mnemonic or, in buf, a generic name such as "TYPE65280"
+ * (RFC 3597 5). */
 const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
 /*
- * Parses a type, ignoring case. Returns false if it is unknown. Accepts "LUA",
- * which type_text() avoids because nsupdate does not support it.
+ * Parses a type's mnemonic or generic name (RFC 3597 5), ignoring case. Returns
+ * false, with *type undefined, if it is unknown. Accepts "LUA", which
+ * type_text() avoids because nsupdate does not support it.
  */
 bool type_from_text(const char *text, uint16_t *type);
 
-/*
- * Appends well-formed RDATA in zone file format; opaque types use
- * the generic format (RFC 3597 5).
- */
+/* Appends well-formed RDATA in zone file format; opaque types use the generic
+ * format (RFC 3597 5). That takes at most RDATA_TEXT_MAX bytes. */
 void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
 
 #define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)

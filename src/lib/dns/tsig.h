@@ -72,20 +72,24 @@ enum tsig_result {
 };
 
 /*
- * Parses the TSIG record at offset start of a message that msg_parse()
- * accepted. Returns false if the record is malformed.
+ * Parses the TSIG record (RFC 8945 4.2) at offset start of a message that
+ * msg_parse() accepted. Returns false if the record is malformed. *tsig points
+ * into wire.
  */
 bool tsig_parse(
     const uint8_t *wire, size_t len, size_t start, struct tsig *tsig);
 
 /*
  * Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is the
- * record's offset. The caller has already matched key name and algorithm.
+ * offset of the TSIG record in wire. The caller has already matched key name
+ * and algorithm. Returns TSIG_OK, or the first error. The MAC is also valid
+ * with TSIG_BADTIME and TSIG_BADTRUNC.
  */
 enum tsig_result tsig_verify(const uint8_t *wire, size_t start,
     const struct tsig *tsig, const struct tsig_policy *policy);
 
-/* Reconstructs the header as signed: Original ID, ARCOUNT without the TSIG. */
+/* Reconstructs the header as it was signed: with the Original ID, and with an
+ * ARCOUNT that excludes the TSIG record (RFC 8945 4.3.2). */
 void tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN],
     const struct tsig *tsig, uint8_t header[DNS_HEADER_LEN]);
 
@@ -96,7 +100,7 @@ struct tsig_params {
 	struct hmac *hmac; /* NULL: an empty MAC (BADKEY, BADSIG) */
 	uint8_t mac_len; /* octets to send */
 	const struct mac *request; /* request MAC for a response, else NULL */
-	uint64_t time_signed;
+	uint64_t time_signed; /* seconds of Unix time */
 	uint16_t fudge_s;
 	enum tsig_error error;
 	uint64_t other_time; /* the server's clock, sent with BADTIME only */
@@ -106,13 +110,14 @@ struct tsig_params {
 size_t tsig_len(const struct tsig_params *params);
 
 /*
- * Signs the message in writer: appends the TSIG record, increments ARCOUNT and
- * sets *mac. The message ID becomes the Original ID. Sets writer->failed on
- * overflow or a libcrypto error.
+ * Signs the message in writer (RFC 8945 4.3): appends the TSIG record,
+ * increments ARCOUNT and sets *mac. The message ID becomes the Original ID.
+ * Sets writer->failed on overflow or a libcrypto error.
  */
 void tsig_write(
     struct wr *writer, const struct tsig_params *params, struct mac *mac);
-/* Like tsig_write(), but with a precomputed MAC. */
+/* Appends a TSIG record with a precomputed MAC (RFC 8945 4.2) to the message in
+ * writer, and increments ARCOUNT. Sets writer->failed on overflow. */
 void tsig_write_record(
     struct wr *writer, const struct tsig_params *params, const struct mac *mac);
 

@@ -64,7 +64,8 @@ rd_fail(struct rd *reader)
 	reader->failed = true;
 }
 
-/* Consumes len octets and returns a pointer to them, or NULL. */
+/* Consumes len octets and returns a pointer to them. Returns NULL and sets
+ * reader->failed if fewer are left, or if an earlier read has failed. */
 static inline const uint8_t *
 rd_bytes(struct rd *reader, size_t len)
 {
@@ -79,7 +80,8 @@ rd_bytes(struct rd *reader, size_t len)
 	return data;
 }
 
-/* Reads an unsigned integer of len (at most 8) octets. */
+/* Reads an unsigned integer of len (at most 8) octets. On failure, sets
+ * reader->failed and returns 0. */
 static inline uint64_t
 rd_uint(struct rd *reader, size_t len)
 {
@@ -94,35 +96,36 @@ rd_uint(struct rd *reader, size_t len)
 	return v;
 }
 
-/* Reads an 8-bit integer. */
+/* Reads an 8-bit integer. On failure, sets reader->failed and returns 0. */
 static inline uint8_t
 rd_u8(struct rd *reader)
 {
 	return (uint8_t)rd_uint(reader, 1);
 }
 
-/* Reads a 16-bit integer. */
+/* Reads a 16-bit integer. On failure, sets reader->failed and returns 0. */
 static inline uint16_t
 rd_u16(struct rd *reader)
 {
 	return (uint16_t)rd_uint(reader, 2);
 }
 
-/* Reads a 32-bit integer. */
+/* Reads a 32-bit integer. On failure, sets reader->failed and returns 0. */
 static inline uint32_t
 rd_u32(struct rd *reader)
 {
 	return (uint32_t)rd_uint(reader, 4);
 }
 
-/* Reads a 48-bit integer. */
+/* Reads a 48-bit integer. On failure, sets reader->failed and returns 0. */
 static inline uint64_t
 rd_u48(struct rd *reader)
 {
 	return rd_uint(reader, 6);
 }
 
-/* Consumes len octets and sets *child to a cursor over them. */
+/* Consumes len octets and sets *child to a cursor over them. Both cursors fail
+ * if fewer octets are left. */
 static inline void
 rd_sub(struct rd *reader, size_t len, struct rd *child)
 {
@@ -150,7 +153,7 @@ wr_ok(const struct wr *writer)
 	return !writer->failed;
 }
 
-/* Appends len octets. */
+/* Appends len octets. Sets writer->failed on overflow. */
 static inline void
 wr_bytes(struct wr *writer, const void *data, size_t len)
 {
@@ -163,7 +166,8 @@ wr_bytes(struct wr *writer, const void *data, size_t len)
 	writer->pos += len;
 }
 
-/* Appends value as len (at most 8) octets. Fails if value is out of range. */
+/* Appends value as len (at most 8) octets. Sets writer->failed if value is out
+ * of range, or the buffer is full. */
 static inline void
 wr_uint(struct wr *writer, uint64_t value, size_t len)
 {
@@ -180,35 +184,36 @@ wr_uint(struct wr *writer, uint64_t value, size_t len)
 		data[--len] = (uint8_t)value;
 }
 
-/* Appends an 8-bit integer. */
+/* Appends an 8-bit integer, or sets writer->failed as wr_uint() does. */
 static inline void
 wr_u8(struct wr *writer, unsigned value)
 {
 	wr_uint(writer, value, 1);
 }
 
-/* Appends a 16-bit integer. */
+/* Appends a 16-bit integer, or sets writer->failed as wr_uint() does. */
 static inline void
 wr_u16(struct wr *writer, unsigned value)
 {
 	wr_uint(writer, value, 2);
 }
 
-/* Appends a 32-bit integer. */
+/* Appends a 32-bit integer, or sets writer->failed as wr_uint() does. */
 static inline void
 wr_u32(struct wr *writer, uint32_t value)
 {
 	wr_uint(writer, value, 4);
 }
 
-/* Appends a 48-bit integer. */
+/* Appends a 48-bit integer, or sets writer->failed as wr_uint() does. */
 static inline void
 wr_u48(struct wr *writer, uint64_t value)
 {
 	wr_uint(writer, value, 6);
 }
 
-/* Overwrites a 16-bit integer previously written at offset pos. */
+/* Overwrites a 16-bit integer previously written at offset pos. Sets
+ * writer->failed if pos or value is out of range. */
 static inline void
 wr_patch_u16(struct wr *writer, size_t pos, unsigned value)
 {

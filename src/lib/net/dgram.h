@@ -18,12 +18,20 @@ struct dgram_peer {
 	uint64_t waited_us; /* time in the receive buffer; 0 if unknown */
 };
 
-/* Makes the kernel report the destination address of received datagrams. */
+/* Makes the kernel report the destination address of received datagrams.
+ * Returns false and sets errno on failure. */
 bool dgram_enable_pktinfo(int fd, sa_family_t family);
-/* Receives one datagram of up to cap bytes, fills *peer, and returns the
- * length. Never blocks. */
+/*
+ * Receives one datagram of up to cap bytes, fills *peer, and returns the
+ * length. Never blocks. Returns -1 and sets errno on failure, or if no datagram
+ * is waiting.
+ */
 ssize_t dgram_receive(int fd, void *data, size_t cap, struct dgram_peer *peer);
-/* Sends one datagram. peer is NULL if the socket is connected. */
+/*
+ * Sends one datagram of len bytes, from peer->local if that is set
+ * (RFC 2181 4.1). peer is NULL if the socket is connected. Returns false and
+ * sets errno on failure.
+ */
 bool dgram_send(
     int fd, const void *data, size_t len, const struct dgram_peer *peer);
 

@@ -20,9 +20,10 @@ struct queue {
 	uint8_t *items;
 };
 
-/* Allocates at least capacity items of item_len bytes; false on failure. */
+/* Creates a queue for at least capacity items of item_len bytes. Returns false
+ * if out of memory. */
 bool queue_init(struct queue *queue, size_t capacity, size_t item_len);
-/* Frees the buffer. Idempotent. */
+/* Frees the buffer of a queue. Idempotent. */
 void queue_free(struct queue *queue);
 /* Appends a copy of item; false if the queue is full. Producer only. */
 bool queue_push(struct queue *queue, const void *item);

@@ -40,9 +40,17 @@ struct stream_out {
 	uint64_t sent; /* total bytes */
 };
 
-/* Reads from fd once. Invalidates pointers returned by stream_next(). */
+/*
+ * Reads from fd once, unless the buffer is full. Invalidates the pointers that
+ * stream_next() has returned. Returns STREAM_AGAIN if no data is waiting,
+ * STREAM_CLOSED at end of file, and STREAM_ERROR with errno on failure.
+ */
 enum stream_io stream_fill(struct stream_in *in, int fd);
-/* Consumes and returns the next complete message (*len bytes), or NULL. */
+/*
+ * Consumes the next message, and returns it without its length prefix
+ * (RFC 1035 4.2.2). Its *len bytes are valid until stream_fill(). Returns NULL
+ * if no complete message is buffered.
+ */
 const uint8_t *stream_next(struct stream_in *in, size_t *len);
 /* Returns whether a complete message is buffered. */
 bool stream_has_message(const struct stream_in *in);
@@ -51,9 +59,11 @@ bool stream_has_data(const struct stream_in *in);
 
 /* Returns whether a message of len bytes can be queued. */
 bool stream_has_space(const struct stream_out *out, size_t len);
-/* Queues a copy of msg with its length prefix; false if it does not fit. */
+/* Queues a copy of msg, of at most 65535 bytes, with its length prefix
+ * (RFC 1035 4.2.2). Returns false if it does not fit. */
 bool stream_put(struct stream_out *out, const uint8_t *msg, size_t len);
-/* Sends queued data. Returns STREAM_OK when none is left. */
+/* Sends queued data. Returns STREAM_OK when none is left, STREAM_AGAIN if the
+ * socket is full, and STREAM_ERROR with errno on failure. */
 enum stream_io stream_flush(struct stream_out *out, int fd);
 
 #endif

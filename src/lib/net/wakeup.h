@@ -17,9 +17,9 @@ struct wakeup {
 	int fds[2]; /* the consumer polls fds[0] */
 };
 
-/* Creates the pipe. Returns false with errno on failure. */
+/* Creates the pipe of a wakeup. Returns false and sets errno on failure. */
 bool wakeup_init(struct wakeup *wakeup);
-/* Closes the pipe. Idempotent. */
+/* Closes the pipe of a wakeup. Idempotent. */
 void wakeup_free(struct wakeup *wakeup);
 /* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
 void wakeup_signal(struct wakeup *wakeup);

@@ -10,14 +10,20 @@
 
 #include "lib/conf/conf.h"
 
-/* Loads file, with a 5 s timeout. Placeholder secrets from conf_print() are
- * accepted only if is_check. Returns a configuration that the caller frees with
- * conf_free(), or NULL after reporting the errors to sink. */
+/*
+ * Loads file (ddns-mux.conf(5)) in a child process, with a 5 s timeout.
+ * Placeholder secrets from conf_print() are accepted only if is_check. Returns
+ * a configuration that the caller frees with conf_free(), or NULL after
+ * reporting the errors to sink.
+ */
 struct conf *conf_reader_load(
     const char *file, const struct conf_sink *sink, bool is_check);
-/* Like conf_reader_load() with is_check, but if the caller is root and the
- * configured user cannot reach file, loads it as that user with
- * conf_load_copy(). */
+/*
+ * Loads file in order to check it, and accepts placeholder secrets. If the
+ * caller is root and the configured user cannot reach file, loads it as that
+ * user with conf_load_copy(). Returns a configuration that the caller frees
+ * with conf_free(), or NULL after reporting the errors to sink.
+ */
 struct conf *conf_reader_check(const char *file, const struct conf_sink *sink);
 
 #endif

@@ -15,7 +15,11 @@ struct conf;
 int landlock_version(void);
 /* Returns a static text that says what this ABI version enforces. */
 const char *landlock_describe(int version);
-/* Applies those restrictions that the kernel supports, possibly none. */
+/*
+ * Denies file access, and TCP except to the targets' ports, as far as the
+ * kernel supports that (landlock(7)). Succeeds if the kernel has no Landlock.
+ * Returns false and sets errno on failure.
+ */
 bool landlock_enter(const struct conf *conf);
 
 #endif

@@ -15,11 +15,15 @@ struct pid_file {
 	bool is_locked;
 };
 
-/* Opens or creates the file, locks it and writes the PID. Fails if another
- * daemon has the lock. path may be NULL, and must outlive file. */
+/*
+ * Opens or creates the PID file, locks it and writes the PID. path must outlive
+ * file, and is NULL if no PID file is used. Returns false, after logging the
+ * cause, if another daemon has the lock, or if the file cannot be written, is a
+ * link, or is not a regular file.
+ */
 bool pid_file_open(struct pid_file *file, const char *path);
-/* Closes the file. If it is locked by this process, first unlinks it or, if
- * that is not permitted, truncates it. */
+/* Closes the PID file. If it is locked by this process, first unlinks it or, if
+ * that is not permitted, truncates it. Logs a warning if both fail. */
 void pid_file_remove(struct pid_file *file);
 
 #endif

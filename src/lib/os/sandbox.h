@@ -44,15 +44,26 @@ extern const char sandbox_name[];
  * sandbox can cause that, or "" if it cannot. */
 extern const char sandbox_write_advice[];
 
-/* Performs the steps that require root. Call before privs_drop(). */
+/* Performs the steps of the sandbox that require root. Call before
+ * privs_drop(). A failure is logged, and is not fatal. */
 void sandbox_init_privileged(void);
-/* Confines the parent after it has bound its sockets and dropped privileges. It
- * can still fork, signal workers and access files. pidfile may be NULL. */
+/*
+ * Confines the parent after it has bound its sockets and dropped privileges. It
+ * can still fork, signal workers and access files. pidfile may be NULL. On
+ * failure, logs the cause and returns false.
+ */
 bool sandbox_parent(const struct conf *conf, const char *pidfile);
-/* Applies the restrictions that threads inherit. Call after the last file is
- * opened and before the first thread is created. */
+/*
+ * Applies those restrictions of a worker that threads inherit. Call after the
+ * last file is opened and before the first thread is created. On failure, logs
+ * the cause and returns false.
+ */
 bool sandbox_worker_early(const struct sandbox_worker *worker);
-/* Applies the remaining restrictions to all threads, once they are running. */
+/*
+ * Completes a worker's sandbox (doc/design/THREATS.md 1). Call after
+ * sandbox_worker_early(), once all threads are running. On failure, logs the
+ * cause and returns false.
+ */
 bool sandbox_worker(const struct sandbox_worker *worker);
 
 /* Logs that the step named what failed, with errno. Returns false. */

@@ -11,14 +11,22 @@
 
 #include "lib/base/compat.h"
 
-/* Connects to the manager, and removes its variables from the environment. */
+/* Connects to the service manager (sd_notify(3)), and removes its variables
+ * from the environment. On failure, logs a warning; nothing is then sent. */
 void sd_notify_open(void);
-/* Sends a notification of under 512 bytes, such as "READY=1\nSTATUS=...". */
+/*
+ * Sends a notification of under 512 bytes, such as "READY=1\nSTATUS=...". A
+ * longer one is discarded. May block for 100 ms. If the send fails,
+ * sd_notify_tick() retries it.
+ */
 void sd_notify_send(const char *fmt, ...) PRINTF_LIKE(1, 2);
-/* Reports the start of a reload. now_us is the value of mono_us(). */
+/* Reports the start of a reload to the service manager (sd_notify(3)). now_us
+ * is the value of mono_us(). */
 void sd_notify_reloading(uint64_t now_us);
-/* Resends notifications that failed, and sends WATCHDOG=1, if due. Returns when
- * to call it again (mono_us). */
+/*
+ * Resends the last notification if it has failed, and sends WATCHDOG=1 if that
+ * is due. Returns the time of the next call (mono_us), or UINT64_MAX for none.
+ */
 uint64_t sd_notify_tick(uint64_t now_us);
 
 #endif

@@ -14,9 +14,11 @@
 #define SECCOMP_NAME ""
 #endif
 
-/* Installs the parent's filter, a denylist. */
+/* Installs the parent's system call filter, a denylist. Returns false and sets
+ * errno on failure. */
 bool seccomp_parent(void);
-/* Installs a worker's filter, an allowlist; with bind() if may_bind is set. */
+/* Installs a worker's system call filter, an allowlist, which includes bind()
+ * if may_bind is set. Returns false and sets errno on failure. */
 bool seccomp_worker(bool may_bind);
 
 #endif

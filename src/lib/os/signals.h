@@ -12,7 +12,8 @@
 /* Until signals_open(), makes SIGTERM and SIGINT end the process if it is PID
  * 1, for which the kernel discards a signal that has no handler. */
 void signals_exit_if_init(void);
-/* Installs the handlers and ignores SIGPIPE; false with errno on failure. */
+/* Catches SIGTERM, SIGINT, SIGHUP, SIGCHLD and SIGUSR1 for signals_next(), and
+ * ignores SIGPIPE. Returns false and sets errno on failure. */
 bool signals_open(void);
 /* Returns a descriptor that becomes readable when a signal arrives. */
 int signals_fd(void);

@@ -12,16 +12,23 @@
 #include "lib/counters/counters.h"
 #include "lib/request/request.h"
 
-/* Checks a well-formed update against req->client. Returns STAT_NO_CAUSE, or
- * the reason for denial. req->denied is the offset of a denied record. */
+/*
+ * Checks a well-formed update against the permissions of req->client
+ * (RFC 2136 3.3, ddns-mux.conf(5)). Returns STAT_NO_CAUSE if it is allowed, and
+ * STAT_RECORD_LIMIT if it has too many records. Any other result is the reason
+ * for denying the record at offset req->denied.
+ */
 enum counter acl_check(const struct conf *conf, struct request *req);
-/* Returns the number of records, including prerequisites, that a key may have
- * in one update and in flight at one target. SIZE_MAX means no limit. */
+/*
+ * Returns the number of records, including prerequisites, that a key may have
+ * in one update and in flight at one target (max_records in ddns-mux.conf(5)).
+ * SIZE_MAX means no limit.
+ */
 size_t acl_max_records(const struct conf *conf, const struct conf_client *key);
-/* Returns whether the "names" of a key allow this owner. */
+/* Returns whether the "names" of a key allow this owner (ddns-mux.conf(5)). */
 bool acl_allows_name(const struct conf_client *key, const struct name *owner);
-/* Returns whether the key of req may change this type at owner. TYPE_ANY stands
- * for deleting the name. */
+/* Returns whether the key of req may change this type at owner ("types" in
+ * ddns-mux.conf(5)). TYPE_ANY stands for deleting the name. */
 bool acl_allows_type(
     const struct request *req, const struct name *owner, uint16_t type);
 
@@ -33,10 +40,11 @@ enum acl_unsigned {
 };
 
 /*
- * Applies allow_unsigned_queries to a query from this address. The sender may
- * hold any of the keys that allow the address, and must gain nothing by not
- * signing. So the target's key is used only if all of them allow the name, and
- * only for the SOA queries with which clients find a zone.
+ * Applies allow_unsigned_queries to a query from this address
+ * (ddns-mux.conf(5)). The sender may hold any of the keys that allow the
+ * address, and must gain nothing by not signing. So the target's key is used
+ * only if all of them allow the name, and only for the SOA queries with which
+ * clients find a zone.
  */
 enum acl_unsigned acl_check_unsigned(
     const struct conf *conf, const struct addr *from, const struct msg *query);

@@ -30,9 +30,10 @@ struct audit {
 };
 
 /*
- * Emits the line for a well-formed record, whose class selects the operation as
- * in an update section (RFC 2136 2.5). number identifies the record within
- * audit->id. What does not fit follows in further lines; nothing is truncated.
+ * Emits the audit line (ddns-mux(8), "Audit log") for a well-formed record,
+ * whose class selects the operation as in an update section (RFC 2136 2.5).
+ * number identifies the record within audit->id. What does not fit follows in
+ * further lines; nothing is truncated.
  */
 void audit_record(
     const struct audit *audit, size_t number, const struct rr *rr);

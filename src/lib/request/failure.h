@@ -13,8 +13,11 @@
  * exchange of RFC 4703 5 are no failures.
  */
 enum counter failure_find_cause(const struct request *req, enum rcode rcode);
-/* Sets the name, the address and the DHCID type in *problem from a parsed
- * update. Returns false if the update has no name. */
+/*
+ * Sets the name, the address and the DHCID type (RFC 4701 3.3) in *problem from
+ * a parsed update. Returns false if the update has no name. The address is
+ * unchanged if the update adds none at that name.
+ */
 bool failure_describe(const struct request *req, struct problem *problem);
 
 #endif

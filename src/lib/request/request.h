@@ -39,9 +39,11 @@ struct request {
 	bool is_dry_run; /* a client's update, reduced to its prerequisites */
 };
 
-/* Returns whether two authenticated UDP requests have the same key, and are
+/*
+ * Returns whether two authenticated UDP requests have the same key, and are
  * equal apart from their IDs and additional sections. Kea repeats an update in
- * this way after its timeout. */
+ * this way after its timeout (doc/design/SYNC.md 9, "Retries").
+ */
 bool request_is_repetition(const struct request *a, const struct request *b);
 
 #endif

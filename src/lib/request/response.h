@@ -12,8 +12,11 @@
 
 #include "lib/request/request.h"
 
-/* Header, zone, OPT, and an unsigned TSIG that echoes maximum-length names. A
- * signed TSIG is shorter, because its algorithm name is a known one. */
+/*
+ * The octets that response_write() can need: header, zone, OPT, and an unsigned
+ * TSIG that echoes maximum-length names. A signed TSIG is shorter, because its
+ * algorithm name is a known one.
+ */
 #define RESPONSE_LEN_MAX (12 + 259 + 11 + 255 + 10 + 255 + 16)
 
 /* Whether a response has a TSIG record, and a MAC in it (RFC 8945 5.3). */
@@ -31,21 +34,25 @@ struct response {
 	bool has_zone; /* echo the zone section */
 };
 
-/* Returns the maximum response length (RFC 1035 4.2.1, RFC 6891 6.2.3). To
- * prevent amplification, an unsigned UDP response may not exceed the
- * request. */
+/*
+ * Returns the maximum response length in octets (RFC 1035 4.2.1,
+ * RFC 6891 6.2.3). To prevent amplification, an unsigned UDP response may not
+ * exceed the request.
+ */
 size_t response_limit(
     const struct request *req, const struct response *response);
 
-/* Returns the TSIG parameters for a response; they point into req. */
+/* Returns the TSIG parameters for a response at Unix time now_s (RFC 8945 5.3).
+ * They point into req. */
 struct tsig_params response_tsig(const struct request *req,
     const struct response *response, struct hmac *hmac, uint64_t now_s);
 
 /*
- * Writes a response and returns its length, or 0 on failure. hmac is the
- * context of req->client, needed only for RESPONSE_SIGNED. To fit limit, it
- * omits the zone, then the OPT (setting TC). A TSIG without a MAC is omitted if
- * it alone exceeds limit; one with a MAC is written regardless.
+ * Writes a response (RFC 2136 3.8) at Unix time now_s. Returns its length in
+ * octets, or 0 if it cannot be signed. hmac is the context of req->client,
+ * needed only for RESPONSE_SIGNED. To fit limit, it omits the zone, then the
+ * OPT (setting TC). A TSIG without a MAC is omitted if it alone exceeds limit;
+ * one with a MAC is written regardless.
  */
 size_t response_write(const struct request *req,
     const struct response *response, struct hmac *hmac, uint64_t now_s,

@@ -24,11 +24,15 @@ enum update_kind {
  * including those that are disabled or down. The set may be empty. */
 target_set route_targets(const struct conf *conf, const struct name *zone);
 
-/* Returns the require_confirmation that is in effect for a key. */
+/* Returns the require_confirmation that is in effect for a key
+ * (ddns-mux.conf(5)). The result is never CONFIRM_DEFAULT. */
 unsigned route_strategy(const struct conf *conf, const struct conf_client *key);
 
-/* Returns whether the targets in able suffice to confirm an update of this key.
- * enabled has the zone's targets that are not disabled. */
+/*
+ * Returns whether the targets in able suffice to confirm an update of this key
+ * (require_confirmation in ddns-mux.conf(5)). enabled has the zone's targets
+ * that are not disabled.
+ */
 bool route_can_confirm(const struct conf *conf, const struct conf_client *key,
     target_set enabled, target_set able);
 
@@ -36,7 +40,8 @@ bool route_can_confirm(const struct conf *conf, const struct conf_client *key,
  * forwards the zone's updates and syncs it. */
 size_t route_shard(const struct name *zone, size_t workers);
 
-/* Returns the kind of an update with these prerequisite and update forms. */
+/* Returns the kind of an update with these prerequisite and update forms
+ * (RFC 4703 5). */
 enum update_kind route_classify(const struct update_forms *forms);
 
 /* Maps the aggregated RCODE to the client's. Removing a name that still has an

@@ -9,6 +9,7 @@
 
 #include "lib/conf/conf.h"
 
+/* The current address of each target, protected by a lock. */
 struct addr_table;
 
 /* Creates a table of the configured addresses. Returns NULL and sets errno on

@@ -31,7 +31,8 @@ struct outcome {
 	uint32_t ms; /* time from submission to result */
 };
 
-/* Returns the class of an authenticated RCODE for this kind of update. */
+/* Returns the class of the RCODE (RFC 2136 2.2) in an authenticated response to
+ * this kind of update. An unknown RCODE gives OUTCOME_FAILED. */
 enum outcome_class aggregate_classify(unsigned rcode, enum update_kind kind);
 
 /* Returns those of the targets whose outcome has this class. outcomes is

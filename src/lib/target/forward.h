@@ -22,16 +22,24 @@ struct forward_state {
 	struct mac mac; /* set by forward_write */
 };
 
-/* Appends a TSIG record with the target's key, and stores its MAC in *mac. For
- * an unsigned target, appends nothing and stores an empty MAC. */
+/*
+ * Appends a TSIG record with the target's key, and stores its MAC in *mac
+ * (RFC 8945 5.1). For an unsigned target, appends nothing and stores an empty
+ * MAC. time_signed is Unix time in seconds. Sets writer->failed on overflow or
+ * a libcrypto error.
+ */
 void forward_sign(struct wr *writer, const struct conf_tsig *tsig,
     struct hmac *hmac, uint64_t time_signed, struct mac *mac);
 
-/* Returns the length of the forwarded message, including its TSIG. */
+/* Returns the length in octets of req when it is forwarded with this key,
+ * including the TSIG record. The result can exceed DNS_MSG_MAX. */
 size_t forward_len(const struct request *req, const struct conf_tsig *tsig);
 
-/* Writes req with the ID and time in *forward, signs it, and sets forward->mac.
- * Returns the length, or 0 if the message is too long or signing fails. */
+/*
+ * Writes req with the ID and time in *forward, signs it, and sets forward->mac
+ * (RFC 2136 6, RFC 8945 5.5). Returns the length in octets, or 0 if the message
+ * is too long or signing fails.
+ */
 size_t forward_write(const struct request *req, const struct conf_tsig *tsig,
     struct hmac *hmac, struct forward_state *forward,
     uint8_t wire[DNS_MSG_MAX]);
@@ -65,9 +73,12 @@ struct forward_context {
 	uint64_t now_s;
 };
 
-/* Validates a response whose source and ID the caller has matched, and fills
- * *response. For an unsigned target, a matching zone or question section counts
- * as verification. */
+/*
+ * Validates a response whose source and ID the caller has matched
+ * (RFC 5452 9.1, RFC 8945 5.4). The result is in response->kind, and the reason
+ * for a failure in response->cause. The response of an unsigned target counts
+ * as authenticated if its zone or question section matches.
+ */
 void forward_check_response(const struct forward_context *ctx,
     const uint8_t *wire, size_t len, struct forward_response *response);
 

@@ -33,7 +33,8 @@ struct job_id {
 	uint32_t number; /* chosen by the owner */
 };
 
-/* The transitions are listed at the top of this file. */
+/* The state of a request. The transitions are listed at the top of this
+ * file. */
 enum pending_state {
 	PENDING_UNUSED,
 	PENDING_WAITING, /* to be sent */
@@ -73,8 +74,8 @@ struct pending_table {
 	size_t nbuckets; /* a power of two */
 };
 
-/* Initializes table with caller-owned arrays. nbuckets must be a power of
- * two. */
+/* Initializes table with caller-owned arrays of max entries and of nbuckets
+ * buckets. nbuckets must be a power of two. */
 void pending_init(struct pending_table *table, struct pending *entries,
     size_t max, struct pending_bucket *buckets, size_t nbuckets);
 /* Allocates an entry at the end of the send queue; NULL if all are in use. */

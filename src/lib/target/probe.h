@@ -25,16 +25,18 @@ enum probe_kind {
 	PROBE_STEPS
 };
 
-/* Maximum probe length: the zone section and two short RRs without RDATA. */
+/* Maximum probe length in octets: the zone section and two short RRs without
+ * RDATA. */
 #define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
 
-/* The message of one step. */
+/* The message of one step of a probe. */
 struct probe {
 	struct request req; /* points into data */
 	uint8_t data[PROBE_LEN_MAX];
 };
 
-/* Builds an unsigned PROBE_QUERY or PROBE_UPDATE for zone in probe->req. */
+/* Builds an unsigned PROBE_QUERY or PROBE_UPDATE for zone in probe->req. The
+ * update only requires that the apex is in use (RFC 2136 2.4.4). */
 void probe_build(
     struct probe *probe, enum probe_kind kind, const struct name *zone);
 
@@ -48,14 +50,14 @@ struct probe_step {
 	bool has_clock : 1; /* offset_s is valid */
 	uint8_t rcode;
 	uint16_t error; /* TSIG error */
-	uint16_t cause; /* failure cause (enum target_counter), or 0 */
+	uint16_t cause; /* enum target_counter; TSTAT_NO_CAUSE: no failure */
 	uint32_t ms; /* time from submission to result */
 	int64_t offset_s; /* the target's clock minus the local clock */
 };
 
-/* The results of all steps. */
+/* The results of all steps of a probe of one zone on one target. */
 struct probe_result {
-	uint32_t target;
+	uint32_t target; /* index into conf->targets */
 	struct name zone; /* probed zone; len 0: none */
 	bool is_synced : 1; /* the zone is in sync_zones */
 	struct probe_step steps[PROBE_STEPS];
@@ -63,7 +65,7 @@ struct probe_result {
 
 /* The states of a target; worker/monitor.h has the transitions. */
 enum probe_state {
-	PROBE_UP, /* the others are in order of precedence */
+	PROBE_UP, /* of two states, the later one takes precedence */
 	PROBE_CHECKING,
 	PROBE_DOWN
 };
@@ -75,41 +77,47 @@ struct probe_health {
 	struct probe_result result; /* of that probe */
 };
 
-/* Fills step from a finished exchange. received is the last response or
- * NULL. */
+/* Fills step from a finished exchange. received is the last response or NULL.
+ * offset_s is the target's clock minus the local clock. */
 void probe_store_result(struct probe_step *step, const struct outcome *outcome,
     const struct forward_response *received, int64_t offset_s);
-/* Returns whether the response suggests a TSIG problem: it has a wrong MAC, or
- * the step failed with NOTAUTH. */
+/* Returns whether a step's response suggests a TSIG problem: it has a wrong
+ * MAC, or the step failed with NOTAUTH. */
 bool probe_is_tsig_error(const struct probe_step *step);
 /* Returns whether the step failed without a response, which ends the probe. */
 bool probe_is_fatal(const struct probe_step *step);
-/* Returns whether the response is authenticated and has no TSIG error. */
+/*
+ * Returns whether a step got an authenticated response, and has not failed. A
+ * TSIG error or SERVFAIL is a failure, but a rejection such as REFUSED is not.
+ */
 bool probe_is_valid(const struct probe_step *step);
-/* Explains why a step received no response. */
+/* Returns a static text that explains why a step received no response. */
 const char *probe_no_response_text(const struct probe_step *step);
 
-/* Encodes a target's health as a frame for the parent. */
+/* Encodes a target's health as a FRAME_HEALTH for the parent. */
 void probe_encode_health(
     const struct probe_health *health, struct stats_frame *frame);
-/* Decodes such a frame. Returns false if it is invalid. */
+/* Decodes a FRAME_HEALTH from a worker that has ntargets targets. Returns
+ * false, with *health undefined, if the frame is invalid. */
 bool probe_decode_health(const struct stats_frame *frame, size_t ntargets,
     struct probe_health *health);
 /* Encodes the probe of a zone as a FRAME_ZONE for the parent. */
 void probe_encode_result(
     const struct probe_result *result, struct stats_frame *frame);
-/* Decodes a FRAME_ZONE. Returns false if it is invalid. */
+/* Decodes a FRAME_ZONE from a worker that has ntargets targets. Returns false,
+ * with *result undefined, if the frame is invalid. */
 bool probe_decode_result(const struct stats_frame *frame, size_t ntargets,
     struct probe_result *result);
 
 #define PROBE_TEXT_MAX 256
 
-/* Returns whether the update received an authenticated NOERROR response, and no
- * later step an invalid one. */
+/* Returns whether a probe's update received an authenticated NOERROR response,
+ * and no later step an invalid one. */
 bool probe_is_ok(const struct probe_result *result);
-/* Returns whether the update received an authenticated REFUSED response. */
+/* Returns whether a probe's update received an authenticated REFUSED
+ * response. */
 bool probe_is_refused(const struct probe_result *result);
-/* Returns the diagnosis for operators, either in buf or as a static string. */
+/* Returns a probe's diagnosis for operators, in buf or as a static string. */
 const char *probe_text(
     const struct probe_result *result, char buf[PROBE_TEXT_MAX]);
 

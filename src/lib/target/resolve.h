@@ -18,8 +18,11 @@ struct resolve_result {
 	struct addr addrs[RESOLVE_ADDRS_MAX]; /* most preferred first */
 };
 
-/* Resolves host, and stores its first addresses without a port. family is
- * AF_UNSPEC for both IPv4 and IPv6. May block for a long time. */
+/*
+ * Resolves host, and stores its first addresses without a port. family is
+ * AF_UNSPEC for both IPv4 and IPv6. May block for a long time. On failure, sets
+ * result->error, and stores no address.
+ */
 void resolve_host(struct resolve_result *result, const char *host, int family);
 /* Returns whether the lookup failed without showing that the name has no
  * address, as when no name server responds. */
@@ -34,10 +37,10 @@ bool resolve_is_inconclusive(const struct resolve_result *result);
 const char *resolve_filter(struct resolve_result *result,
     const struct conf *conf, const struct addr *addrs, size_t target);
 /*
- * Returns the address to use after current; result must have one. This is the
- * first address if current is not listed, and otherwise current itself unless
- * has_failed. Repeated failures visit all addresses, even if each lookup lists
- * them in another order.
+ * Returns the address to use after current; result must not be empty. The
+ * choice is the first address if current is not listed, and otherwise current
+ * itself unless has_failed. Repeated failures visit all addresses, even if each
+ * lookup lists them in another order.
  */
 const struct addr *resolve_choose(const struct resolve_result *result,
     const struct addr *current, bool has_failed);

@@ -23,6 +23,7 @@
 #include "lib/target/forward.h"
 #include "lib/target/pending.h"
 
+/* The thread, sockets and outstanding jobs of one target in one worker. */
 struct target;
 
 /* A request to send. req and response must stay valid until
@@ -54,31 +55,40 @@ struct target_setup {
 	const char *id_prefix; /* prefix of update IDs in the log */
 };
 
-/* Creates a target; what setup points to must outlive it. Returns NULL if
- * memory, descriptors or the HMAC algorithm are unavailable. */
+/*
+ * Creates a target; what setup points to must outlive it. Returns NULL if
+ * memory, descriptors or the HMAC algorithm are unavailable. Only the last of
+ * these causes is logged.
+ */
 struct target *target_new(const struct target_setup *setup);
 /* Starts the target's thread. Returns false and sets errno on failure. */
 bool target_start(struct target *target);
-/* Stops and joins the thread. Outstanding jobs get no result. */
+/* Stops the target's thread, and waits for it to exit. Outstanding jobs get no
+ * result. */
 void target_stop(struct target *target);
 /* Closes the sockets of a stopped target and frees it. target may be NULL. */
 void target_free(struct target *target);
 
-/* Queues a job for the target's thread. At most max_inflight jobs may be
- * outstanding. */
+/*
+ * Queues a job for the target's thread, which signs and sends it (RFC 2136 6,
+ * RFC 8945 5.5). Call target_flush() to wake the thread. Any failure is
+ * reported in the job's result. At most max_inflight jobs may be outstanding.
+ */
 void target_submit(struct target *target, const struct target_job *job);
-/* Makes the job with this ID time out early. It still returns a result. */
+/* Makes the job with this ID time out early. It still returns a result. Has no
+ * effect if the job has already finished. */
 void target_cancel(struct target *target, struct job_id job_id);
 /* Dequeues a result into *result. Returns false if there is none. */
 bool target_next_result(struct target *target, struct target_result *result);
 /* Returns whether a result or a lost connection is waiting to be handled. */
 bool target_has_result(struct target *target);
 
-/* Makes the thread adopt the address in the addr_table. Requests that were sent
- * to the previous address fail. */
+/* Makes the target's thread adopt the address in the addr_table. Requests that
+ * were sent to the previous address fail. */
 void target_change_addr(struct target *target);
 
-/* Copies the target's counters and gauges into values. */
+/* Copies the target's counters and gauges into values. The gauges that the
+ * parent sets are unchanged. */
 void target_read_values(struct target *target, struct target_values *values);
 
 /* Wakes the target's thread if jobs are queued. */
@@ -86,8 +96,8 @@ void target_flush(struct target *target);
 /* Returns whether a connection was lost since the last call. The server may
  * have been restarted with other data. */
 bool target_test_and_clear_lost(struct target *target);
-/* Returns when a request last got an invalid response (mono_us), or 0. Over
- * UDP, its result follows only after timeout_ms. */
+/* Returns when a request last got an invalid response (mono_us), or 0 if none
+ * has. Over UDP, its result follows only after timeout_ms. */
 uint64_t target_last_invalid_us(struct target *target);
 
 #endif

@@ -15,9 +15,10 @@
 
 #define TARGET_ID_POOL_SIZE 64
 
+/* Indexes into the poll array of a target's thread. */
 enum { PFD_UDP, PFD_TCP, PFD_WAKEUP, TARGET_PFDS };
 
-/* The transitions are listed at the top of target_io.c. */
+/* The state of the connection. target_io.c lists the transitions. */
 enum tcp_state { TCP_CLOSED, TCP_CONNECTING, TCP_OPEN };
 
 /* The TCP connection to a target. Times are those of mono_us(). */
@@ -33,7 +34,8 @@ struct target_tcp {
 	struct stream_out out;
 };
 
-/* The socket is connected, so the kernel drops datagrams from other sources. */
+/* The UDP socket for a target. It is connected, so the kernel drops datagrams
+ * from other sources. */
 struct target_udp {
 	int fd; /* -1: none */
 	uint64_t opened_us;
@@ -86,7 +88,8 @@ struct target {
 	uint8_t send_buf[DNS_MSG_MAX];
 };
 
-/* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us). */
+/* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us), or
+ * UINT64_MAX if there is none. */
 uint64_t target_io_prepare_poll(
     struct target *target, struct pollfd pfd[TARGET_PFDS]);
 /* Handles poll events, new jobs and timeouts, and sends queued requests. */
@@ -99,12 +102,19 @@ void target_io_close_tcp(struct target *target);
 
 /* Refills the pool of random message IDs. */
 void target_request_refill_ids(struct target *target);
-/* Marks the request as sent with a new random ID, and writes the signed
- * message. Returns its length, or 0 after completing pending with an error. */
+/*
+ * Marks the request as sent with a new random ID (RFC 5452 9.2), and writes the
+ * signed message. Returns its length in octets. Returns 0, after completing
+ * pending with an error, if the message is too large, no unused ID is found, or
+ * libcrypto fails.
+ */
 size_t target_request_sign(
     struct target *target, struct pending *pending, uint8_t wire[DNS_MSG_MAX]);
-/* Matches a response to its request and handles it. Returns false if the
- * message is shorter than a header, or matches a request but is malformed. */
+/*
+ * Matches a response to its request (RFC 5452 9.1) and handles it. Returns
+ * false if the message is shorter than a header, or matches a request but is
+ * malformed.
+ */
 bool target_request_handle_response(
     struct target *target, enum proto proto, const uint8_t *wire, size_t len);
 /* Completes the request with OUTCOME_FAILED and counts the cause. */
@@ -113,7 +123,7 @@ void target_request_fail(
 /* Returns the key that signs req and its response; it may be "unsigned". */
 const struct conf_tsig *target_request_key(
     const struct target *target, const struct request *req);
-/* Increments a counter. */
+/* Increments one of the target's counters. */
 void target_request_count(struct target *target, enum target_counter counter);
 /* Logs a failure, rate-limited per cause. pending identifies the update, or is
  * NULL. */

@@ -63,8 +63,8 @@ level_of(enum target_counter cause)
 		   : LEVEL_WARNING;
 }
 
-/* Logs "event: detail; remedy", with event and remedy from the cause's message.
- */
+/* Logs "event: detail; remedy". The event and the remedy come from the cause's
+ * message. */
 static void
 log_failure(const struct target *target, const struct request *req,
     enum target_counter cause, const char *detail, unsigned suppressed)

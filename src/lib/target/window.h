@@ -11,7 +11,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-/* A larger window makes no server faster, and BIND drops updates beyond 100. */
+/* The bounds of a window, in requests. A larger window makes no server faster,
+ * and BIND drops updates beyond 100. */
 #define WINDOW_MAX 64
 #define WINDOW_MIN 4
 /* A response is late if its RTT exceeds the minimum RTT by this much. Network
@@ -21,7 +22,8 @@
  * expire. Its limit is kept for this long after it was last reached. */
 #define WINDOW_KEEP_US 2000000
 
-/* The limit, and the samples from which it is computed. */
+/* The limit on a target's requests in flight, and the samples from which it is
+ * computed. */
 struct window {
 	unsigned max, limit;
 	/* When this interval began. It lasts half the RTT that is late. */
@@ -36,7 +38,8 @@ struct window {
 void window_init(struct window *window, unsigned max);
 /* Records the round-trip time of a response. */
 void window_add_sample(struct window *window, uint64_t rtt_us);
-/* Recomputes window->limit if the current interval has ended. */
+/* Recomputes window->limit if the current sampling interval has ended. now_us
+ * is from mono_us(). */
 void window_adjust(struct window *window, uint64_t now_us);
 /* Notes that the requests in flight have reached the limit. */
 void window_note_full(struct window *window, uint64_t now_us);

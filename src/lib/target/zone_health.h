@@ -43,7 +43,7 @@ struct zone_health {
 	target_set unreported; /* targets whose last probe the parent lacks */
 };
 
-/* The first nconfigured zones are sorted by name. */
+/* The zones of one worker. The first nconfigured are sorted by name. */
 struct zone_health_table {
 	const struct conf *conf;
 	struct zone_health *zones;
@@ -57,7 +57,8 @@ bool zone_health_init(
     struct zone_health_table *table, const struct conf *conf, size_t worker);
 /* Frees what a table points to. Accepts a zeroed table. */
 void zone_health_free(struct zone_health_table *table);
-/* Returns a table to its initial state. */
+/* Discards the results of all probes, and the zones that were added after
+ * zone_health_init(). */
 void zone_health_reset(struct zone_health_table *table);
 
 /* Returns the zone of this name, or NULL. */
@@ -67,15 +68,19 @@ struct zone_health *zone_health_find(
  * table is full. */
 struct zone_health *zone_health_add(
     struct zone_health_table *table, const struct name *name);
-/* Stores a probe whose query has had a response. Returns whether it has changed
- * a set of targets. */
+/* Stores a probe whose query has had a response. Returns whether present,
+ * absent, refusing or rejecting_key has changed. */
 bool zone_health_store(
     struct zone_health *zone, const struct probe_result *probe);
 /* Returns the last probe of a zone on a target. */
 struct probe_result zone_health_probe(
     const struct zone_health *zone, size_t target);
 
-/* Returns whether an entry has turned out to be a domain. */
+/*
+ * Returns whether an entry only stands for the zones below its name. That is so
+ * if it is not synced, no target is known to have it, and it is either the root
+ * or absent on some target.
+ */
 bool zone_health_is_domain(const struct zone_health *zone);
 /* Returns the targets that would fail an update of the zone. */
 target_set zone_health_failing(const struct zone_health *zone);
