@@ -134,6 +134,7 @@ print_heading(const struct session *session, target_set targets, size_t source)
  * records. If only a TTL differs, the same data is both deleted and added. A
  * deletion ignores the TTL (RFC 2136 2.5.4), and would remove the added record
  * again. So the groups that the source lacks come first.
+ * Test: test_sync_dry_run_prints_the_changes.
  */
 static bool
 is_group_before(target_set first, target_set second, size_t source)
