@@ -68,9 +68,8 @@ run_status(struct command_request *request)
 	else if ((request->options & VERBOSE) != 0)
 		format = STATUS_FULL;
 	if (request->sum != NULL)
-		return status_exit_code(
-		    status_print(request->out, request->supervisor,
-			request->sum, &request->control->health, format));
+		return status_exit_code(status_print(
+		    request->out, request->supervisor, request->sum, format));
 	if (format == STATUS_JSON) {
 		json_begin_object(&request->json, NULL);
 		json_string(&request->json, "state", "down");
@@ -181,18 +180,15 @@ static int
 finish_wait(struct command_request *request, const char *error)
 {
 	bool is_ok = error == NULL;
-	const struct generation *generation = request->supervisor->current;
 
 	if ((request->options & JSON) != 0) {
 		json_begin_object(&request->json, NULL);
 		json_bool(&request->json, "ok", is_ok);
-		table_print_json(
-		    &request->json, generation, &request->control->health);
+		table_print_json(&request->json, request->supervisor);
 		json_end_object(&request->json);
 	} else if (!is_ok) {
 		fprintf(request->out, "%s\n", error);
-		status_print_targets(
-		    request->out, generation, &request->control->health);
+		status_print_targets(request->out, request->supervisor);
 	}
 	return is_ok ? DONE : FAILED;
 }
@@ -229,7 +225,7 @@ run_wait(struct command_request *request)
 		if (target != NULL && target != &conf->targets[i])
 			continue;
 		if (!health_is_ok(
-			&request->control->health.targets[i], peer->number))
+			&request->supervisor->health.targets[i], peer->number))
 			targets_add(&awaited, i);
 	}
 	if (awaited == 0)
@@ -425,8 +421,6 @@ command_tick(struct control *control, struct supervisor *supervisor)
 	const struct reload *reload = &supervisor->reload;
 	size_t i;
 
-	health_tick(&control->health, supervisor,
-	    control_has_peer(control, PEER_REQUEST_READY));
 	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
 		struct peer *peer = &control->peers[i];
 

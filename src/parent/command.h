@@ -9,7 +9,8 @@
 #include "parent/control.h"
 #include "parent/supervisor/supervisor.h"
 
-/* Refreshes health, runs pending commands and reports completed reloads. */
+/* Runs the pending commands (ddns-muxctl(8)), and responds to the peers whose
+ * reload has ended. Call after supervisor_advance(). */
 void command_tick(struct control *control, struct supervisor *supervisor);
 
 #endif

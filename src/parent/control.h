@@ -24,7 +24,6 @@
 #include <stdint.h>
 
 #include "lib/net/control_proto.h"
-#include "parent/status/health.h"
 
 #define CONTROL_PEERS_MAX 8
 #define CONTROL_PFDS_MAX (1 + CONTROL_PEERS_MAX)
@@ -58,13 +57,12 @@ struct peer {
 	uint64_t number;
 };
 
-/* The control socket, its connections, and the health that they report. */
+/* The control socket and its connections. */
 struct control {
 	int fd; /* -1: there is no socket */
 	char path[sizeof(((struct sockaddr_un *)0)->sun_path)];
 	uint64_t accept_after_us; /* accept() is paused until this time */
 	struct peer peers[CONTROL_PEERS_MAX];
-	struct health health;
 };
 
 /* Creates the socket (mode 0660) and its directory. Call before dropping

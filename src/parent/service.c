@@ -105,11 +105,13 @@ static uint64_t
 tick(struct service *svc)
 {
 	struct supervisor *supervisor = &svc->supervisor;
+	bool has_command = control_has_peer(&svc->control, PEER_REQUEST_READY);
 	uint64_t due;
 
-	supervisor_advance(supervisor);
+	/* A command must see the current states of the zones. */
+	supervisor_advance(supervisor, has_command);
 	command_tick(&svc->control, supervisor);
-	status_page_tick(&svc->page, supervisor, &svc->control.health);
+	status_page_tick(&svc->page, supervisor);
 	due = supervisor_tick(supervisor);
 	due = mono_min(due, control_tick(&svc->control));
 	due = mono_min(due, sd_notify_tick(mono_us()));

@@ -37,8 +37,10 @@ status_exit_code(enum daemon_state state)
 
 /* Returns the state of a service in which all updates work. */
 static enum daemon_state
-assess_targets(const struct generation *generation, const struct health *health)
+assess_targets(const struct supervisor *supervisor)
 {
+	const struct generation *generation = supervisor->current;
+	const struct health *health = &supervisor->health;
 	enum daemon_state state = STATE_OK;
 	size_t i;
 
@@ -61,8 +63,7 @@ assess_targets(const struct generation *generation, const struct health *health)
 }
 
 static enum daemon_state
-assess(const struct status *status, const struct supervisor *supervisor,
-    const struct health *health)
+assess(const struct status *status, const struct supervisor *supervisor)
 {
 	struct generation *generation = supervisor->current;
 	struct availability updates =
@@ -75,12 +76,12 @@ assess(const struct status *status, const struct supervisor *supervisor,
 	if (status->workers < generation->conf->workers ||
 	    !supervisor->reload.is_ok)
 		return STATE_DEGRADED;
-	return assess_targets(generation, health);
+	return assess_targets(supervisor);
 }
 
 void
 status_read(struct status *status, const struct supervisor *supervisor,
-    const struct totals *sum, const struct health *health)
+    const struct totals *sum)
 {
 	const struct stats *stats = &sum->worker;
 	const struct conf *conf = supervisor->current->conf;
@@ -104,7 +105,7 @@ status_read(struct status *status, const struct supervisor *supervisor,
 	for (i = 0; i < conf->workers; i++)
 		status->workers += supervisor->current->children[i].pid != 0 &&
 				   supervisor->current->children[i].is_ready;
-	status->state = assess(status, supervisor, health);
+	status->state = assess(status, supervisor);
 }
 
 /* Reasons */
@@ -158,8 +159,8 @@ print_blocked_json(void *arg, const struct blocked_zone *blocked)
 
 void
 status_describe_reasons(FILE *out, const struct status *status,
-    const struct supervisor *supervisor, const struct health *health,
-    bool is_full, void (*print)(FILE *out, const char *text))
+    const struct supervisor *supervisor, bool is_full,
+    void (*print)(FILE *out, const char *text))
 {
 	struct generation *generation = supervisor->current;
 	struct blocked_list list = {.conf = generation->conf,
@@ -180,7 +181,7 @@ status_describe_reasons(FILE *out, const struct status *status,
 		print(out, "a worker is not running; see the log");
 	if (!supervisor->reload.is_ok)
 		print(out, "the last reload has failed; see the log");
-	table_print_reasons(out, generation, health, print);
+	table_print_reasons(out, supervisor, print);
 }
 
 /* Text output */
@@ -366,21 +367,19 @@ print_problem(FILE *out, const char *text)
 }
 
 static void
-print_table(FILE *out, const struct generation *generation,
-    const struct health *health, bool is_full)
+print_table(FILE *out, const struct supervisor *supervisor, bool is_full)
 {
 	fputc('\n', out);
 	print_row(out, &table_heading);
-	table_print_rows(out, generation, health, is_full, print_row);
-	table_print_edit_sources(out, generation, health, print_paragraph);
+	table_print_rows(out, supervisor, is_full, print_row);
+	table_print_edit_sources(out, supervisor, print_paragraph);
 }
 
 void
-status_print_targets(
-    FILE *out, const struct generation *generation, const struct health *health)
+status_print_targets(FILE *out, const struct supervisor *supervisor)
 {
-	table_print_reasons(out, generation, health, print_reason);
-	print_table(out, generation, health, false);
+	table_print_reasons(out, supervisor, print_reason);
+	print_table(out, supervisor, false);
 }
 
 /* JSON output */
@@ -394,8 +393,8 @@ finite_quantile(const char *quantile)
 }
 
 static void
-print_json(FILE *out, const struct status *status,
-    const struct supervisor *supervisor, const struct health *health)
+print_json(
+    FILE *out, const struct status *status, const struct supervisor *supervisor)
 {
 	struct json json = {.out = out};
 	struct blocked_list blocked = {.conf = supervisor->current->conf,
@@ -424,7 +423,7 @@ print_json(FILE *out, const struct status *status,
 	(void)availability_assess(
 	    supervisor->current, print_blocked_json, &blocked);
 	json_end_array(&json);
-	table_print_json(&json, supervisor->current, health);
+	table_print_json(&json, supervisor);
 	keys_print_json(&json, supervisor->current, status->sum);
 	problem_text_print_json(&json, &supervisor->env.problems);
 	json_end_object(&json);
@@ -432,25 +431,24 @@ print_json(FILE *out, const struct status *status,
 
 enum daemon_state
 status_print(FILE *out, const struct supervisor *supervisor,
-    const struct totals *sum, const struct health *health,
-    enum status_format format)
+    const struct totals *sum, enum status_format format)
 {
 	bool is_full = format == STATUS_FULL;
 	char age[AGE_TEXT_MAX];
 	struct status status;
 
-	status_read(&status, supervisor, sum, health);
+	status_read(&status, supervisor, sum);
 	if (format == STATUS_JSON) {
-		print_json(out, &status, supervisor, health);
+		print_json(out, &status, supervisor);
 		return status.state;
 	}
 	fprintf(out, "%-*s%s, up for %s\n", LABEL_COLUMNS, "ddns-mux",
 	    PACKAGE_VERSION, age_text(status.uptime_s, age));
 	print_line(out, "state", daemon_states[status.state]);
 	status_describe_reasons(
-	    out, &status, supervisor, health, is_full, print_reason);
+	    out, &status, supervisor, is_full, print_reason);
 	status_describe_daemon(out, &status, supervisor, print_line);
-	print_table(out, supervisor->current, health, is_full);
+	print_table(out, supervisor, is_full);
 	fputc('\n', out);
 	print_key_row(out, &keys_heading);
 	keys_print_rows(out, supervisor->current, sum, is_full, print_key_row);

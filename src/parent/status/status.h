@@ -10,7 +10,7 @@
 #include <stddef.h>
 #include <stdio.h>
 
-#include "parent/status/health.h"
+#include "parent/supervisor/supervisor.h"
 
 /* The state of the service, ordered by severity. */
 enum daemon_state {
@@ -46,23 +46,21 @@ int status_exit_code(enum daemon_state state);
 /* Fills status with the current counters and the overall state. status refers
  * to sum. */
 void status_read(struct status *status, const struct supervisor *supervisor,
-    const struct totals *sum, const struct health *health);
+    const struct totals *sum);
 /* Calls print() with each reason for the state, the most severe first. Unless
  * is_full, only the first few zones that cannot be updated are named. */
 void status_describe_reasons(FILE *out, const struct status *status,
-    const struct supervisor *supervisor, const struct health *health,
-    bool is_full, void (*print)(FILE *out, const char *text));
+    const struct supervisor *supervisor, bool is_full,
+    void (*print)(FILE *out, const char *text));
 /* Calls line() with a label and a text for the workers and the counters. */
 void status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));
 /* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
-void status_print_targets(FILE *out, const struct generation *generation,
-    const struct health *health);
+void status_print_targets(FILE *out, const struct supervisor *supervisor);
 
 /* Prints the complete status and returns the overall state. */
 enum daemon_state status_print(FILE *out, const struct supervisor *supervisor,
-    const struct totals *sum, const struct health *health,
-    enum status_format format);
+    const struct totals *sum, enum status_format format);
 
 #endif

@@ -249,31 +249,31 @@ put_header(FILE *out, const struct status_page *page, enum daemon_state state)
 }
 
 static void
-put_tables(FILE *out, const struct generation *generation,
-    const struct totals *sum, const struct health *health)
+put_tables(
+    FILE *out, const struct supervisor *supervisor, const struct totals *sum)
 {
 	fprintf(out,
 	    "<div><table>\n"
 	    "<tr><th>%s</th><th>%s</th><th>%s</th><th>%s</th></tr>\n",
 	    table_heading.name, table_heading.state, table_heading.conflicts,
 	    table_heading.verified);
-	table_print_rows(out, generation, health, false, put_row);
+	table_print_rows(out, supervisor, false, put_row);
 	fputs("</table>\n", out);
 	fputs("<table class='keys'>\n", out);
 	put_key_row(out, &keys_heading);
-	keys_print_rows(out, generation, sum, false, put_key_row);
+	keys_print_rows(out, supervisor->current, sum, false, put_key_row);
 	fputs("</table></div>\n", out);
 }
 
 /* Prints the notes on keys and edit sources, at the full width because they can
  * be long. */
 static void
-put_notes(FILE *out, const struct generation *generation,
-    const struct totals *sum, const struct health *health)
+put_notes(
+    FILE *out, const struct supervisor *supervisor, const struct totals *sum)
 {
 	fputs("<div class='notes'>", out);
-	keys_print_errors(out, generation, sum, false, put_paragraph);
-	table_print_edit_sources(out, generation, health, put_paragraph);
+	keys_print_errors(out, supervisor->current, sum, false, put_paragraph);
+	table_print_edit_sources(out, supervisor, put_paragraph);
 	fputs("</div>\n", out);
 }
 
@@ -376,32 +376,30 @@ status_page_init(struct status_page *page)
 
 void
 status_page_print(FILE *out, const struct status_page *page,
-    const struct status *status, const struct supervisor *supervisor,
-    const struct health *health)
+    const struct status *status, const struct supervisor *supervisor)
 {
 	char age[AGE_TEXT_MAX];
 
 	put_header(out, page, status->state);
 	fputs("<div class='reasons'>", out);
-	status_describe_reasons(
-	    out, status, supervisor, health, false, put_paragraph);
+	status_describe_reasons(out, status, supervisor, false, put_paragraph);
 	fputs("</div>\n<main>", out);
-	put_tables(out, supervisor->current, status->sum, health);
+	put_tables(out, supervisor, status->sum);
 	fputs("<dl>\n", out);
 	put_line(out, "up for", age_text(status->uptime_s, age));
 	status_describe_daemon(out, status, supervisor, put_line);
 	fputs("</dl>\n", out);
-	put_notes(out, supervisor->current, status->sum, health);
+	put_notes(out, supervisor, status->sum);
 	fputs("</main>\n", out);
 	put_problems(out, &supervisor->env.problems);
-	put_charts(out, page, supervisor->current->conf, health);
+	put_charts(out, page, supervisor->current->conf, &supervisor->health);
 	fputs("</body></html>\n", out);
 }
 
 void
-status_page_tick(struct status_page *page, const struct supervisor *supervisor,
-    struct health *health)
+status_page_tick(struct status_page *page, struct supervisor *supervisor)
 {
+	struct health *health = &supervisor->health;
 	bool is_last = supervisor->state == SUPERVISOR_STOPPING;
 	uint64_t now_us = mono_us(), now_s;
 	const struct conf *conf;
@@ -423,7 +421,7 @@ status_page_tick(struct status_page *page, const struct supervisor *supervisor,
 	if (sum == NULL)
 		return;
 	conf = supervisor->current->conf;
-	status_read(&status, supervisor, sum, health);
+	status_read(&status, supervisor, sum);
 	/* Round up, so that even the first sample covers some time. */
 	now_s = status.uptime_s + 1;
 	for (i = 0; i < conf->ntargets; i++)
@@ -433,7 +431,7 @@ status_page_tick(struct status_page *page, const struct supervisor *supervisor,
 	history_sample(&page->clients, now_s, 0, sum->worker.responses);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
-		status_page_print(out, page, &status, supervisor, health);
+		status_page_print(out, page, &status, supervisor);
 	out_file_end(&page->file, "status_page", conf->status_page, out);
 	totals_free(sum);
 }

@@ -23,11 +23,9 @@ struct status_page {
 void status_page_init(struct status_page *page);
 /* Samples the history and writes the page every 10 s, on a target state change
  * and at shutdown. Call at least once a second. */
-void status_page_tick(struct status_page *page,
-    const struct supervisor *supervisor, struct health *health);
+void status_page_tick(struct status_page *page, struct supervisor *supervisor);
 /* Prints the page. Requires supervisor->current. */
 void status_page_print(FILE *out, const struct status_page *page,
-    const struct status *status, const struct supervisor *supervisor,
-    const struct health *health);
+    const struct status *status, const struct supervisor *supervisor);
 
 #endif

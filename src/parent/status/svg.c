@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "parent/status/svg.h"
 
-#include "parent/status/health.h"
+#include "parent/supervisor/health.h"
 
 #define BAND_HEIGHT 16
 #define CURVE_HEIGHT 40

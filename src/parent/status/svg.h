@@ -9,7 +9,7 @@
 
 #include <stdio.h>
 
-#include "parent/status/history.h"
+#include "parent/metrics/history.h"
 
 /* The part of a history that a chart shows. */
 struct svg_window {

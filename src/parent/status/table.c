@@ -85,10 +85,10 @@ print_zone(FILE *out, const char *name, const struct metrics_zone *synced,
 }
 
 static void
-print_zones(FILE *out, const struct generation *generation,
-    const struct health *health, size_t target, bool is_full,
-    void (*print)(FILE *out, const struct table_row *row))
+print_zones(FILE *out, const struct supervisor *supervisor, size_t target,
+    bool is_full, void (*print)(FILE *out, const struct table_row *row))
 {
+	const struct generation *generation = supervisor->current;
 	/* The combined rows, by state. They show the oldest verification. */
 	struct metrics_zone combined[ZONE_STATES] = {0};
 	size_t count[ZONE_STATES] = {0};
@@ -100,7 +100,7 @@ print_zones(FILE *out, const struct generation *generation,
 	     synced < generation->zones + generation->nzones; synced++) {
 		if (synced->target != target)
 			continue;
-		state = zone_state(synced, health);
+		state = zone_state(synced, &supervisor->health);
 		if (is_full ||
 		    (state > SYNC_IN_SYNC && state != ZONE_CHECKING) ||
 		    synced->missed_updates + synced->pending +
@@ -123,10 +123,10 @@ print_zones(FILE *out, const struct generation *generation,
 }
 
 void
-table_print_rows(FILE *out, const struct generation *generation,
-    const struct health *health, bool is_full,
+table_print_rows(FILE *out, const struct supervisor *supervisor, bool is_full,
     void (*print)(FILE *out, const struct table_row *row))
 {
+	const struct generation *generation = supervisor->current;
 	char address[CONF_ADDRESS_TEXT_MAX];
 	char name[CONF_NAME_MAX + sizeof(address) + 3];
 	char state[CELL_MAX], age[AGE_TEXT_MAX];
@@ -140,7 +140,8 @@ table_print_rows(FILE *out, const struct generation *generation,
 	is_full |= generation->conf->sync_zones.count <= ZONES_LISTED_MAX;
 	for (i = 0; i < generation->conf->ntargets; i++) {
 		const struct conf_target *conf = &generation->conf->targets[i];
-		const struct target_health *target = &health->targets[i];
+		const struct target_health *target =
+		    &supervisor->health.targets[i];
 
 		/* The rows of its zones show whether a target is in sync. */
 		row.severity = health_is_serving(target->state) ? TARGET_UP
@@ -152,7 +153,7 @@ table_print_rows(FILE *out, const struct generation *generation,
 		    health_state_name(row.severity),
 		    age_since(target->since_s, age));
 		print(out, &row);
-		print_zones(out, generation, health, i, is_full, print);
+		print_zones(out, supervisor, i, is_full, print);
 	}
 }
 
@@ -211,10 +212,11 @@ describes_conflict(const struct metrics_zone *synced)
  * several sides, but is printed once. Returns the first entry of the next
  * zone. */
 static const struct metrics_zone *
-print_zone_reasons(FILE *out, const struct generation *generation,
-    const struct metrics_zone *first, const struct health *health,
+print_zone_reasons(FILE *out, const struct supervisor *supervisor,
+    const struct metrics_zone *first,
     void (*print)(FILE *out, const char *text))
 {
+	const struct generation *generation = supervisor->current;
 	const struct metrics_zone *end = generation->zones + generation->nzones;
 	const struct conf_target *targets = generation->conf->targets;
 	const struct metrics_zone *synced, *conflict = NULL;
@@ -223,7 +225,8 @@ print_zone_reasons(FILE *out, const struct generation *generation,
 	     synced++) {
 		if (!describes_conflict(synced))
 			print_reason(out, targets[synced->target].name,
-			    synced->name, zone_reason(synced, health), print);
+			    synced->name,
+			    zone_reason(synced, &supervisor->health), print);
 		else if (conflict == NULL || is_edit_source(generation, synced))
 			conflict = synced;
 	}
@@ -236,9 +239,11 @@ print_zone_reasons(FILE *out, const struct generation *generation,
 /* Returns what is wrong with a target, unless a zone's reason says so, or
  * "". */
 static const char *
-target_reason(const struct generation *generation, const struct health *health,
-    size_t target, char text[HEALTH_TEXT_MAX])
+target_reason(const struct supervisor *supervisor, size_t target,
+    char text[HEALTH_TEXT_MAX])
 {
+	const struct generation *generation = supervisor->current;
+	const struct health *health = &supervisor->health;
 	const char *reason = health_reason(&health->targets[target], text);
 	bool is_unsynced = false;
 	size_t i;
@@ -260,9 +265,10 @@ target_reason(const struct generation *generation, const struct health *health,
 }
 
 void
-table_print_reasons(FILE *out, const struct generation *generation,
-    const struct health *health, void (*print)(FILE *out, const char *text))
+table_print_reasons(FILE *out, const struct supervisor *supervisor,
+    void (*print)(FILE *out, const char *text))
 {
+	const struct generation *generation = supervisor->current;
 	const struct conf_target *targets = generation->conf->targets;
 	const struct metrics_zone *synced;
 	char buf[HEALTH_TEXT_MAX];
@@ -270,14 +276,13 @@ table_print_reasons(FILE *out, const struct generation *generation,
 
 	for (i = 0; i < generation->conf->ntargets; i++) {
 		print_reason(out, targets[i].name, NULL,
-		    target_reason(generation, health, i, buf), print);
+		    target_reason(supervisor, i, buf), print);
 		print_reason(out, targets[i].name, NULL,
 		    missed_text(&generation->missed[i], buf), print);
 	}
 	synced = generation->zones;
 	while (synced < generation->zones + generation->nzones)
-		synced =
-		    print_zone_reasons(out, generation, synced, health, print);
+		synced = print_zone_reasons(out, supervisor, synced, print);
 }
 
 /* Returns whether direct edits of a zone on this target reach the others. */
@@ -316,9 +321,11 @@ describe_edit_source(struct sbuf *text, const struct generation *generation,
 }
 
 void
-table_print_edit_sources(FILE *out, const struct generation *generation,
-    const struct health *health, void (*print)(FILE *out, const char *text))
+table_print_edit_sources(FILE *out, const struct supervisor *supervisor,
+    void (*print)(FILE *out, const char *text))
 {
+	const struct generation *generation = supervisor->current;
+	const struct health *health = &supervisor->health;
 	size_t nzones[CONF_TARGETS_MAX] = {0}, ncopied[CONF_TARGETS_MAX] = {0};
 	size_t nwithout = generation->conf->sync_zones.count, i;
 	const struct metrics_zone *synced;
@@ -355,9 +362,10 @@ table_print_edit_sources(FILE *out, const struct generation *generation,
 }
 
 void
-table_print_json(struct json *json, const struct generation *generation,
-    const struct health *health)
+table_print_json(struct json *json, const struct supervisor *supervisor)
 {
+	const struct generation *generation = supervisor->current;
+	const struct health *health = &supervisor->health;
 	const struct conf_target *targets = generation->conf->targets;
 	const struct metrics_zone *synced;
 	char text[HEALTH_TEXT_MAX];

@@ -10,7 +10,7 @@
 #include <stdio.h>
 
 #include "lib/base/json.h"
-#include "parent/status/health.h"
+#include "parent/supervisor/supervisor.h"
 
 /* A row for a target, or for one or more of its zones. A cell may be "". */
 struct table_row {
@@ -25,18 +25,16 @@ extern const struct table_row table_heading;
 /* Calls print() for each target, followed by its zones. If there are more than
  * eight synced zones, and unless is_full, a target's zones share a row if they
  * are in sync, and another one if they are merely unverified. */
-void table_print_rows(FILE *out, const struct generation *generation,
-    const struct health *health, bool is_full,
-    void (*print)(FILE *out, const struct table_row *row));
+void table_print_rows(FILE *out, const struct supervisor *supervisor,
+    bool is_full, void (*print)(FILE *out, const struct table_row *row));
 /* Calls print() for each target and zone whose state has a known cause. */
-void table_print_reasons(FILE *out, const struct generation *generation,
-    const struct health *health, void (*print)(FILE *out, const char *text));
+void table_print_reasons(FILE *out, const struct supervisor *supervisor,
+    void (*print)(FILE *out, const char *text));
 /* Calls print() with a sentence on each edit source, which says if its edits
  * are not being copied, and with one on the synced zones that have none. */
-void table_print_edit_sources(FILE *out, const struct generation *generation,
-    const struct health *health, void (*print)(FILE *out, const char *text));
+void table_print_edit_sources(FILE *out, const struct supervisor *supervisor,
+    void (*print)(FILE *out, const char *text));
 /* Adds the members "targets" and "zones" to an object. */
-void table_print_json(struct json *json, const struct generation *generation,
-    const struct health *health);
+void table_print_json(struct json *json, const struct supervisor *supervisor);
 
 #endif

@@ -236,7 +236,7 @@ serve(struct supervisor *supervisor)
 }
 
 void
-supervisor_advance(struct supervisor *supervisor)
+supervisor_advance(struct supervisor *supervisor, bool must_read_zones)
 {
 	struct generation *generation =
 	    TAILQ_LAST(&supervisor->env.list, generation_list);
@@ -246,6 +246,9 @@ supervisor_advance(struct supervisor *supervisor)
 		replace_current(supervisor, generation);
 	if (can_serve(supervisor))
 		serve(supervisor);
+	if (supervisor->current != NULL)
+		health_tick(
+		    &supervisor->health, supervisor->current, must_read_zones);
 }
 
 /* Worker exits */

@@ -10,6 +10,7 @@
 
 #include "lib/base/sbuf.h"
 #include "parent/supervisor/generation.h"
+#include "parent/supervisor/health.h"
 #include "parent/supervisor/out_file.h"
 
 #define SUPERVISOR_PFDS_MAX \
@@ -38,6 +39,7 @@ struct supervisor {
 	enum supervisor_state state;
 	struct generation_env env;
 	struct generation *current; /* NULL until the first one is ready */
+	struct health health; /* of the current generation's targets */
 	struct live_settings live_settings; /* .disabled is unused */
 	enum log_level min_level; /* log_level cannot lower the level further */
 	struct reload reload;
@@ -53,9 +55,13 @@ struct supervisor {
 void supervisor_init(struct supervisor *supervisor, const struct conf *conf,
     enum log_level min_level);
 
-/* Makes a generation current once it is ready, and lets it serve once all
- * earlier workers have stopped. */
-void supervisor_advance(struct supervisor *supervisor);
+/*
+ * Makes a generation current once it is ready, and lets it serve once all
+ * earlier workers have stopped. Then updates the health of the targets. Unless
+ * must_read_zones, that may use states of the synced zones that are up to a
+ * second old.
+ */
+void supervisor_advance(struct supervisor *supervisor, bool must_read_zones);
 /* Runs a requested reload, restarts workers and frees exited generations.
  * Returns the next deadline (mono_us). */
 uint64_t supervisor_tick(struct supervisor *supervisor);

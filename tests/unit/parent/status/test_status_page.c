@@ -16,7 +16,6 @@ struct site {
 	struct supervisor supervisor;
 	struct name zone_name;
 	struct metrics_zone zone;
-	struct health health;
 	struct status_page page;
 	uint64_t now_s;
 };
@@ -43,7 +42,7 @@ fill_history(
 static void
 set_state(struct site *site, size_t i, enum target_state state, unsigned s)
 {
-	struct target_health *t = &site->health.targets[i];
+	struct target_health *t = &site->supervisor.health.targets[i];
 	const uint64_t responses[RESPONSES_COUNT] = {0};
 
 	t->state = state;
@@ -83,7 +82,7 @@ site_new(void)
 	s->current = &site->generation;
 	s->reload.is_ok = true;
 	for (i = 0; i < conf->ntargets; i++) {
-		struct target_health *t = &site->health.targets[i];
+		struct target_health *t = &site->supervisor.health.targets[i];
 
 		snprintf(
 		    conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu", i + 1);
@@ -116,8 +115,7 @@ render(struct site *site, const char *name, enum daemon_state state)
 	FILE *out = open_memstream(&text, &len);
 
 	assert_non_null(out);
-	status_page_print(
-	    out, &site->page, &v, &site->supervisor, &site->health);
+	status_page_print(out, &site->page, &v, &site->supervisor);
 	assert_int_equal(fclose(out), 0);
 	if (directory != NULL) {
 		snprintf(path, sizeof(path), "%s/%s.html", directory, name);
@@ -143,8 +141,9 @@ test_shows_ok_and_stopped(void **state)
 
 	(void)state;
 	/* A short outage earlier in the day. */
-	site->health.targets[1].history.points[HISTORY_DAY][20].state =
-	    TARGET_DOWN;
+	site->supervisor.health.targets[1]
+	    .history.points[HISTORY_DAY][20]
+	    .state = TARGET_DOWN;
 	text = render(site, "good", STATE_OK);
 	check_contains(text, "<title>OK: ddns-mux on &#60;dhcp-1&#62;<");
 	check_contains(text, "ddns-mux " PACKAGE_VERSION " on ");
@@ -164,7 +163,7 @@ static void
 test_shows_one_target_down(void **state)
 {
 	struct site *site = site_new();
-	struct target_health *t = &site->health.targets[1];
+	struct target_health *t = &site->supervisor.health.targets[1];
 	char *text;
 
 	(void)state;
@@ -202,7 +201,7 @@ static void
 test_untrusted_text_is_escaped(void **state)
 {
 	struct site *site = site_new();
-	struct target_health *t = &site->health.targets[1];
+	struct target_health *t = &site->supervisor.health.targets[1];
 	char *text;
 
 	(void)state;
@@ -236,9 +235,9 @@ test_shows_all_targets_down(void **state)
 	(void)state;
 	for (i = 0; i < 2; i++) {
 		set_state(site, i, TARGET_DOWN, 1300 + 60 * (unsigned)i);
-		site->health.targets[i].report.result.steps[PROBE_QUERY] =
-		    (struct probe_step){
-			.is_done = true, .cause = TSTAT_UNREACHABLE};
+		site->supervisor.health.targets[i]
+		    .report.result.steps[PROBE_QUERY] = (struct probe_step){
+		    .is_done = true, .cause = TSTAT_UNREACHABLE};
 	}
 	text = render(site, "down", STATE_DOWN);
 	check_contains(text, "<title>down: ddns-mux on ");

@@ -1,26 +1,27 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The state of each target for operators. It combines the workers' reports
- * (worker/monitor.h) with the states of the synced zones. The first that
- * applies:
+ * The state of each target. It is shown to operators, and decides when the
+ * resolver (resolver.h) looks for another address. It combines the workers'
+ * reports (worker/monitor.h) with the states of the synced zones. A target has
+ * the first state that applies:
  *
  *   DISABLED     disabled by the operator
- *   DOWN         a worker reports that
+ *   DOWN         a worker reports that the target is down
  *   CHECKING     a worker has no result yet
  *   REFUSING     it fails the checks of all of its zones
  *   OUT_OF_SYNC  a synced zone is not in sync
  *   UP           otherwise
  *
- * Ownership: the parent. Threads: one.
+ * Ownership: the supervisor. Threads: the parent's only thread.
  */
-#ifndef PARENT_STATUS_HEALTH_H
-#define PARENT_STATUS_HEALTH_H
+#ifndef PARENT_SUPERVISOR_HEALTH_H
+#define PARENT_SUPERVISOR_HEALTH_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-#include "parent/status/history.h"
-#include "parent/supervisor/supervisor.h"
+#include "parent/metrics/history.h"
+#include "parent/supervisor/generation.h"
 
 /* Ordered by severity; see the top of this file. */
 enum target_state {
@@ -46,7 +47,9 @@ struct target_health {
 	struct probe_health report; /* the one that takes precedence */
 	size_t nrefused, naccepted; /* zones, by their last check */
 	struct probe_result refusal; /* the first of those that have failed */
-	struct history history; /* maintained by status_page.c */
+	/* The status page adds the samples. They are kept here so that they
+	 * follow the target across a reload. */
+	struct history history;
 	bool is_refusal_logged;
 	char name[CONF_NAME_MAX];
 	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
@@ -61,10 +64,15 @@ struct health {
 	struct target_health targets[CONF_TARGETS_MAX];
 };
 
-/* Updates the states. Unless is_requested, it reads those of the zones at most
- * once per second. Each frame from a worker leads to a call. */
+/*
+ * Updates the states from the reports of the current generation, and logs the
+ * start and the end of each outage. Passes the states on to the generation's
+ * resolver and gauges. Unless must_read_zones, the states of the synced zones
+ * are read at most once per second, because each frame from a worker leads to a
+ * call.
+ */
 void health_tick(
-    struct health *health, struct supervisor *supervisor, bool is_requested);
+    struct health *health, struct generation *generation, bool must_read_zones);
 /* Returns whether the target was found up, in sync, and accepting updates of
  * all zones after since_us. */
 bool health_is_ok(const struct target_health *target, uint64_t since_us);

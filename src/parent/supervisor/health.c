@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "parent/status/health.h"
+#include "parent/supervisor/health.h"
 
 #include <string.h>
 #include <strings.h>
@@ -243,16 +243,13 @@ update_target(struct health *health, struct generation *generation, size_t i)
 
 void
 health_tick(
-    struct health *health, struct supervisor *supervisor, bool is_requested)
+    struct health *health, struct generation *generation, bool must_read_zones)
 {
-	struct generation *generation = supervisor->current;
 	size_t i;
 
-	if (generation == NULL)
-		return;
 	if (health->generation != generation->number)
 		remap_targets(health, generation);
-	if (is_requested || mono_us() >= health->read_us + READ_INTERVAL_US)
+	if (must_read_zones || mono_us() >= health->read_us + READ_INTERVAL_US)
 		read_zones(health, generation);
 	for (i = 0; i < generation->conf->ntargets; i++)
 		update_target(health, generation, i);

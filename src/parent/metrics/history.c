@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "parent/status/history.h"
+#include "parent/metrics/history.h"
 
 static const unsigned intervals_s[HISTORY_SPANS] = {
     [HISTORY_HOUR] = 3600 / HISTORY_POINTS,

@@ -2,7 +2,7 @@
 /*
  * Tests the history. Each point keeps the worst state of its interval.
  */
-#include "parent/status/history.h"
+#include "parent/metrics/history.h"
 #include "hex.h"
 
 #define INTERVAL_S (3600 / HISTORY_POINTS)

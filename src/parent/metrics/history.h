@@ -4,8 +4,8 @@
  * of data points. Performs no I/O or allocation.
  * Ownership: the parent. Threads: one.
  */
-#ifndef PARENT_STATUS_HISTORY_H
-#define PARENT_STATUS_HISTORY_H
+#ifndef PARENT_METRICS_HISTORY_H
+#define PARENT_METRICS_HISTORY_H
 
 #include <stdint.h>
 
