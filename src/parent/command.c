@@ -33,6 +33,7 @@ enum {
 	ADMIN = 32, /* requires an administrator */
 	SERVING = 64, /* requires a current generation */
 	TOTALS = 128, /* requires the aggregated counters */
+	AVAILABILITY = 256, /* requires availability_assess() */
 };
 
 struct command_request {
@@ -44,7 +45,10 @@ struct command_request {
 	size_t nwords;
 	unsigned options;
 	const char *value; /* argument of --timeout, or NULL */
-	struct totals *sum; /* NULL without a current generation */
+	/* These two are NULL unless the command requires them, and there is a
+	 * current generation. */
+	struct totals *sum;
+	struct availability *availability;
 	FILE *out; /* response text */
 	struct json json; /* writes to out */
 };
@@ -68,8 +72,9 @@ run_status(struct command_request *request)
 	else if ((request->options & VERBOSE) != 0)
 		format = STATUS_FULL;
 	if (request->sum != NULL)
-		return status_exit_code(status_print(
-		    request->out, request->supervisor, request->sum, format));
+		return status_exit_code(
+		    status_print(request->out, request->supervisor,
+			request->sum, request->availability, format));
 	if (format == STATUS_JSON) {
 		json_begin_object(&request->json, NULL);
 		json_string(&request->json, "state", "down");
@@ -106,7 +111,8 @@ static int
 run_stats(struct command_request *request)
 {
 	const struct conf *conf = request->supervisor->current->conf;
-	struct metrics_info info = parent_stats_info(request->supervisor);
+	struct metrics_info info =
+	    parent_stats_info(request->supervisor, request->availability);
 
 	if ((request->options & PROMETHEUS) != 0)
 		metrics_prometheus(request->out, conf, request->sum, &info);
@@ -304,11 +310,12 @@ static const struct command {
 	unsigned flags; /* accepted options and requirements */
 	int (*run)(struct command_request *request);
 } commands[] = {
-    {"status", 0, 0, JSON | VERBOSE | TOTALS, run_status},
+    {"status", 0, 0, JSON | VERBOSE | TOTALS | AVAILABILITY, run_status},
     {"ping", 0, 0, JSON, run_ping},
     {"problems", 0, 0, TOTALS | SERVING, run_problems},
     {"wait", 0, 1, JSON | TIMEOUT | SERVING, run_wait},
-    {"stats", 0, 0, JSON | PROMETHEUS | TOTALS | SERVING, run_stats},
+    {"stats", 0, 0, JSON | PROMETHEUS | TOTALS | AVAILABILITY | SERVING,
+	run_stats},
     {"reload", 0, 0, ADMIN, run_reload},
     {"disable", 1, 1, ADMIN | SERVING, run_disable},
     {"enable", 1, 1, ADMIN | SERVING, run_disable},
@@ -385,6 +392,13 @@ execute(struct command_request *request)
 	if ((command->flags & TOTALS) != 0 && supervisor->current != NULL &&
 	    (request->sum = parent_stats_collect(supervisor)) == NULL)
 		return refuse(request, "out of memory");
+	if ((command->flags & AVAILABILITY) != 0 &&
+	    supervisor->current != NULL) {
+		request->availability =
+		    availability_assess(supervisor->current);
+		if (request->availability == NULL)
+			return refuse(request, "out of memory");
+	}
 	return command->run(request);
 }
 
@@ -405,6 +419,7 @@ handle_request(
 	}
 	request.json.out = request.out;
 	status = execute(&request);
+	free(request.availability);
 	totals_free(request.sum);
 	if (fclose(request.out) != 0) {
 		free(text);

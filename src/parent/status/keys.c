@@ -36,33 +36,31 @@ add_key(struct summary *summary, const struct key_stats *key)
 }
 
 static bool
-has_fault(const struct totals *sum, size_t key)
+has_fault(const struct keys *keys, size_t key)
 {
-	return counters_key_has_fault(&sum->keys[key], mono_us());
+	return counters_key_has_fault(&keys->sum->keys[key], mono_us());
 }
 
 static bool
-is_failing(
-    const struct generation *generation, const struct totals *sum, size_t key)
+is_failing(const struct keys *keys, size_t key)
 {
-	return generation->is_key_blocked[key] || has_fault(sum, key);
+	return keys->is_blocked[key] || has_fault(keys, key);
 }
 
 static bool
-has_own_row(const struct generation *generation, const struct totals *sum,
-    size_t key, bool is_full)
+has_own_row(const struct keys *keys, size_t key, bool is_full)
 {
-	return is_full || generation->conf->nclients <= KEYS_LISTED_MAX ||
-	       is_failing(generation, sum, key);
+	return is_full || keys->conf->nclients <= KEYS_LISTED_MAX ||
+	       is_failing(keys, key);
 }
 
 bool
-keys_have_fault(const struct totals *sum)
+keys_have_fault(const struct keys *keys)
 {
 	size_t i;
 
-	for (i = 0; i < sum->nkeys; i++) {
-		if (has_fault(sum, i))
+	for (i = 0; i < keys->sum->nkeys; i++) {
+		if (has_fault(keys, i))
 			return true;
 	}
 	return false;
@@ -112,27 +110,26 @@ print_row(FILE *out, const char *name, const struct summary *summary,
 }
 
 void
-keys_print_rows(FILE *out, const struct generation *generation,
-    const struct totals *sum, bool is_full,
+keys_print_rows(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row))
 {
 	struct summary combined = {0};
 	char name[NAME_TEXT_MAX];
 	size_t ncombined = 0, i;
 
-	for (i = 0; i < sum->nkeys; i++) {
-		const struct key_stats *key = &sum->keys[i];
+	for (i = 0; i < keys->sum->nkeys; i++) {
+		const struct key_stats *key = &keys->sum->keys[i];
 		struct summary own = {0};
 
-		if (!has_own_row(generation, sum, i, is_full)) {
+		if (!has_own_row(keys, i, is_full)) {
 			add_key(&combined, key);
 			ncombined++;
 			continue;
 		}
 		add_key(&own, key);
 		print_row(out,
-		    name_text(&generation->conf->clients[i].tsig.name, name),
-		    &own, is_failing(generation, sum, i), print);
+		    name_text(&keys->conf->clients[i].tsig.name, name), &own,
+		    is_failing(keys, i), print);
 	}
 	snprintf(name, sizeof(name), "%zu key%s", ncombined,
 	    ncombined == 1 ? "" : "s");
@@ -155,31 +152,30 @@ print_error(FILE *out, const struct conf_client *key, const char *event,
 }
 
 void
-keys_print_faults(FILE *out, const struct generation *generation,
-    const struct totals *sum, void (*print)(FILE *out, const char *text))
-{
-	size_t i;
-
-	for (i = 0; i < sum->nkeys; i++) {
-		if (has_fault(sum, i))
-			print_error(out, &generation->conf->clients[i],
-			    "all updates fail, most recently",
-			    &sum->keys[i].error, print);
-	}
-}
-
-void
-keys_print_errors(FILE *out, const struct generation *generation,
-    const struct totals *sum, bool is_full,
+keys_print_faults(FILE *out, const struct keys *keys,
     void (*print)(FILE *out, const char *text))
 {
 	size_t i;
 
-	for (i = 0; i < sum->nkeys; i++) {
-		if (sum->keys[i].error.at_us != 0 && !has_fault(sum, i) &&
-		    has_own_row(generation, sum, i, is_full))
-			print_error(out, &generation->conf->clients[i],
-			    "last error", &sum->keys[i].error, print);
+	for (i = 0; i < keys->sum->nkeys; i++) {
+		if (has_fault(keys, i))
+			print_error(out, &keys->conf->clients[i],
+			    "all updates fail, most recently",
+			    &keys->sum->keys[i].error, print);
+	}
+}
+
+void
+keys_print_errors(FILE *out, const struct keys *keys, bool is_full,
+    void (*print)(FILE *out, const char *text))
+{
+	size_t i;
+
+	for (i = 0; i < keys->sum->nkeys; i++) {
+		if (keys->sum->keys[i].error.at_us != 0 &&
+		    !has_fault(keys, i) && has_own_row(keys, i, is_full))
+			print_error(out, &keys->conf->clients[i], "last error",
+			    &keys->sum->keys[i].error, print);
 	}
 }
 
@@ -200,23 +196,22 @@ print_error_json(struct json *json, const struct key_error *error)
 }
 
 void
-keys_print_json(struct json *json, const struct generation *generation,
-    const struct totals *sum)
+keys_print_json(struct json *json, const struct keys *keys)
 {
 	char name[NAME_TEXT_MAX];
 	size_t i;
 
 	json_begin_array(json, "keys");
-	for (i = 0; i < sum->nkeys; i++) {
-		const struct key_stats *key = &sum->keys[i];
+	for (i = 0; i < keys->sum->nkeys; i++) {
+		const struct key_stats *key = &keys->sum->keys[i];
 		struct summary summary = {0};
 
 		add_key(&summary, key);
 		json_begin_object(json, NULL);
 		json_string(json, "name",
-		    name_text(&generation->conf->clients[i].tsig.name, name));
-		json_string(json, "state",
-		    is_failing(generation, sum, i) ? "failing" : "OK");
+		    name_text(&keys->conf->clients[i].tsig.name, name));
+		json_string(
+		    json, "state", is_failing(keys, i) ? "failing" : "OK");
 		json_uint(json, "accepted", summary.accepted);
 		json_uint(json, "rejected", summary.rejected);
 		json_uint(json, "failed", summary.failed);

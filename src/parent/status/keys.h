@@ -1,16 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The status of the client keys. sum is the result of parent_stats_collect(),
- * and generation->is_key_blocked must be up to date.
+ * The status of the client keys, as a table and as JSON (ddns-muxctl(8)).
  * Threads: the parent's only thread.
  */
 #ifndef PARENT_STATUS_KEYS_H
 #define PARENT_STATUS_KEYS_H
 
 #include "lib/base/json.h"
-#include "parent/supervisor/generation.h"
+#include "parent/metrics/totals.h"
 
 #define KEYS_COLUMNS 5
+
+/* What is known about the keys in conf->clients. */
+struct keys {
+	const struct conf *conf;
+	const struct totals *sum; /* from parent_stats_collect() */
+	const bool *is_blocked; /* by key; from availability_assess() */
+};
 
 /* A row of the table of keys: name, the numbers of accepted, rejected and
  * failed updates, and the time of the last accepted one. */
@@ -24,21 +30,18 @@ extern const struct keys_row keys_heading;
 
 /* Returns whether the holder of any key has a wrong secret, algorithm or
  * clock. */
-bool keys_have_fault(const struct totals *sum);
+bool keys_have_fault(const struct keys *keys);
 /* Calls print() for each key. If there are more than eight, and unless is_full,
  * those that are not failing share a row. */
-void keys_print_rows(FILE *out, const struct generation *generation,
-    const struct totals *sum, bool is_full,
+void keys_print_rows(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row));
 /* Calls print() with the last error of each key that has such a fault. */
-void keys_print_faults(FILE *out, const struct generation *generation,
-    const struct totals *sum, void (*print)(FILE *out, const char *text));
+void keys_print_faults(FILE *out, const struct keys *keys,
+    void (*print)(FILE *out, const char *text));
 /* Calls print() with the last error of each other key with a row of its own. */
-void keys_print_errors(FILE *out, const struct generation *generation,
-    const struct totals *sum, bool is_full,
+void keys_print_errors(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const char *text));
 /* Adds the member "keys" to an object. */
-void keys_print_json(struct json *json, const struct generation *generation,
-    const struct totals *sum);
+void keys_print_json(struct json *json, const struct keys *keys);
 
 #endif

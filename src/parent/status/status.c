@@ -7,9 +7,7 @@
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
-#include "parent/status/keys.h"
 #include "parent/status/table.h"
-#include "parent/supervisor/availability.h"
 
 /* Pairs of a key and a zone that are listed as blocked. */
 #define BLOCKED_BRIEF_MAX 4
@@ -63,17 +61,14 @@ assess_targets(const struct supervisor *supervisor)
 }
 
 static enum daemon_state
-assess(const struct status *status, const struct supervisor *supervisor)
+assess(const struct status *status, const struct supervisor *supervisor,
+    const struct availability *availability)
 {
-	struct generation *generation = supervisor->current;
-	struct availability updates =
-	    availability_assess(generation, NULL, NULL);
-
-	if (status->workers == 0 || availability_is_down(updates))
+	if (status->workers == 0 || availability_is_down(availability))
 		return STATE_DOWN;
-	if (updates.nblocked > 0 || keys_have_fault(status->sum))
+	if (availability->nblocked > 0 || keys_have_fault(&status->keys))
 		return STATE_FAILING;
-	if (status->workers < generation->conf->workers ||
+	if (status->workers < supervisor->current->conf->workers ||
 	    !supervisor->reload.is_ok)
 		return STATE_DEGRADED;
 	return assess_targets(supervisor);
@@ -81,7 +76,7 @@ assess(const struct status *status, const struct supervisor *supervisor)
 
 void
 status_read(struct status *status, const struct supervisor *supervisor,
-    const struct totals *sum)
+    const struct totals *sum, const struct availability *availability)
 {
 	const struct stats *stats = &sum->worker;
 	const struct conf *conf = supervisor->current->conf;
@@ -90,6 +85,7 @@ status_read(struct status *status, const struct supervisor *supervisor,
 	*status = (struct status){
 	    .uptime_s = (mono_us() - supervisor->start_us) / 1000000,
 	    .sum = sum,
+	    .keys = {conf, sum, availability->is_key_blocked},
 	    .received = stats->count[STAT_RECEIVED_UDP] +
 			stats->count[STAT_RECEIVED_TCP],
 	    .responded = stats->count[STAT_RESPONSES],
@@ -105,7 +101,7 @@ status_read(struct status *status, const struct supervisor *supervisor,
 	for (i = 0; i < conf->workers; i++)
 		status->workers += supervisor->current->children[i].pid != 0 &&
 				   supervisor->current->children[i].is_ready;
-	status->state = assess(status, supervisor);
+	status->state = assess(status, supervisor, availability);
 }
 
 /* Reasons */
@@ -162,21 +158,21 @@ status_describe_reasons(FILE *out, const struct status *status,
     const struct supervisor *supervisor, bool is_full,
     void (*print)(FILE *out, const char *text))
 {
-	struct generation *generation = supervisor->current;
+	const struct generation *generation = supervisor->current;
 	struct blocked_list list = {.conf = generation->conf,
 	    .max = is_full ? BLOCKED_FULL_MAX : BLOCKED_BRIEF_MAX,
 	    .out = out,
 	    .print = print};
 	char text[LOG_LINE_MAX];
 
-	(void)availability_assess(generation, print_blocked, &list);
+	availability_list_blocked(generation, print_blocked, &list);
 	if (list.count > list.max) {
 		snprintf(text, sizeof(text),
 		    "updates fail for %zu pairs of a key and a zone in all",
 		    list.count);
 		print(out, text);
 	}
-	keys_print_faults(out, generation, status->sum, print);
+	keys_print_faults(out, &status->keys, print);
 	if (status->workers < generation->conf->workers)
 		print(out, "a worker is not running; see the log");
 	if (!supervisor->reload.is_ok)
@@ -420,24 +416,25 @@ print_json(
 	json_number(&json, "p50_s", finite_quantile(status->p50_s));
 	json_number(&json, "p99_s", finite_quantile(status->p99_s));
 	json_begin_array(&json, "blocked");
-	(void)availability_assess(
+	availability_list_blocked(
 	    supervisor->current, print_blocked_json, &blocked);
 	json_end_array(&json);
 	table_print_json(&json, supervisor);
-	keys_print_json(&json, supervisor->current, status->sum);
+	keys_print_json(&json, &status->keys);
 	problem_text_print_json(&json, &supervisor->env.problems);
 	json_end_object(&json);
 }
 
 enum daemon_state
 status_print(FILE *out, const struct supervisor *supervisor,
-    const struct totals *sum, enum status_format format)
+    const struct totals *sum, const struct availability *availability,
+    enum status_format format)
 {
 	bool is_full = format == STATUS_FULL;
 	char age[AGE_TEXT_MAX];
 	struct status status;
 
-	status_read(&status, supervisor, sum);
+	status_read(&status, supervisor, sum, availability);
 	if (format == STATUS_JSON) {
 		print_json(out, &status, supervisor);
 		return status.state;
@@ -451,9 +448,8 @@ status_print(FILE *out, const struct supervisor *supervisor,
 	print_table(out, supervisor, is_full);
 	fputc('\n', out);
 	print_key_row(out, &keys_heading);
-	keys_print_rows(out, supervisor->current, sum, is_full, print_key_row);
-	keys_print_errors(
-	    out, supervisor->current, sum, is_full, print_paragraph);
+	keys_print_rows(out, &status.keys, is_full, print_key_row);
+	keys_print_errors(out, &status.keys, is_full, print_paragraph);
 	if (supervisor->env.problems.count > 0)
 		fputs("\nrecent problems\n", out);
 	problem_text_print(out, &supervisor->env.problems,

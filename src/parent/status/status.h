@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Formats the daemon's status as text or JSON. Requires a current generation
- * (parent/supervisor/generation.h); sum is the result of
- * parent_stats_collect(). Threads: the parent's only thread.
+ * Formats the daemon's status as text or JSON. All functions that take the
+ * supervisor require a current generation (parent/supervisor/generation.h).
+ * Threads: the parent's only thread.
  */
 #ifndef PARENT_STATUS_STATUS_H
 #define PARENT_STATUS_STATUS_H
@@ -10,6 +10,8 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "parent/status/keys.h"
+#include "parent/supervisor/availability.h"
 #include "parent/supervisor/supervisor.h"
 
 /* The state of the service, ordered by severity. */
@@ -39,14 +41,18 @@ struct status {
 	    partially_applied;
 	const char *p50_s, *p99_s;
 	const struct totals *sum;
+	struct keys keys;
 };
 
 /* Returns the exit status of "ddns-muxctl status" for a state. */
 int status_exit_code(enum daemon_state state);
-/* Fills status with the current counters and the overall state. status refers
- * to sum. */
+/*
+ * Fills status with the counters and the overall state. sum is from
+ * parent_stats_collect(), and availability from availability_assess(). Both
+ * must outlive status.
+ */
 void status_read(struct status *status, const struct supervisor *supervisor,
-    const struct totals *sum);
+    const struct totals *sum, const struct availability *availability);
 /* Calls print() with each reason for the state, the most severe first. Unless
  * is_full, only the first few zones that cannot be updated are named. */
 void status_describe_reasons(FILE *out, const struct status *status,
@@ -59,8 +65,13 @@ void status_describe_daemon(FILE *out, const struct status *status,
 /* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
 void status_print_targets(FILE *out, const struct supervisor *supervisor);
 
-/* Prints the complete status and returns the overall state. */
+/*
+ * Prints the output of "ddns-muxctl status" (ddns-muxctl(8)), and returns the
+ * overall state. sum is from parent_stats_collect(), and availability from
+ * availability_assess().
+ */
 enum daemon_state status_print(FILE *out, const struct supervisor *supervisor,
-    const struct totals *sum, enum status_format format);
+    const struct totals *sum, const struct availability *availability,
+    enum status_format format);
 
 #endif

@@ -250,7 +250,7 @@ put_header(FILE *out, const struct status_page *page, enum daemon_state state)
 
 static void
 put_tables(
-    FILE *out, const struct supervisor *supervisor, const struct totals *sum)
+    FILE *out, const struct supervisor *supervisor, const struct keys *keys)
 {
 	fprintf(out,
 	    "<div><table>\n"
@@ -261,7 +261,7 @@ put_tables(
 	fputs("</table>\n", out);
 	fputs("<table class='keys'>\n", out);
 	put_key_row(out, &keys_heading);
-	keys_print_rows(out, supervisor->current, sum, false, put_key_row);
+	keys_print_rows(out, keys, false, put_key_row);
 	fputs("</table></div>\n", out);
 }
 
@@ -269,10 +269,10 @@ put_tables(
  * be long. */
 static void
 put_notes(
-    FILE *out, const struct supervisor *supervisor, const struct totals *sum)
+    FILE *out, const struct supervisor *supervisor, const struct keys *keys)
 {
 	fputs("<div class='notes'>", out);
-	keys_print_errors(out, supervisor->current, sum, false, put_paragraph);
+	keys_print_errors(out, keys, false, put_paragraph);
 	table_print_edit_sources(out, supervisor, put_paragraph);
 	fputs("</div>\n", out);
 }
@@ -384,12 +384,12 @@ status_page_print(FILE *out, const struct status_page *page,
 	fputs("<div class='reasons'>", out);
 	status_describe_reasons(out, status, supervisor, false, put_paragraph);
 	fputs("</div>\n<main>", out);
-	put_tables(out, supervisor, status->sum);
+	put_tables(out, supervisor, &status->keys);
 	fputs("<dl>\n", out);
 	put_line(out, "up for", age_text(status->uptime_s, age));
 	status_describe_daemon(out, status, supervisor, put_line);
 	fputs("</dl>\n", out);
-	put_notes(out, supervisor, status->sum);
+	put_notes(out, supervisor, &status->keys);
 	fputs("</main>\n", out);
 	put_problems(out, &supervisor->env.problems);
 	put_charts(out, page, supervisor->current->conf, &supervisor->health);
@@ -403,6 +403,7 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	bool is_last = supervisor->state == SUPERVISOR_STOPPING;
 	uint64_t now_us = mono_us(), now_s;
 	const struct conf *conf;
+	struct availability *availability;
 	struct totals *sum;
 	struct status status;
 	FILE *out;
@@ -420,8 +421,13 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	sum = parent_stats_collect(supervisor);
 	if (sum == NULL)
 		return;
+	availability = availability_assess(supervisor->current);
+	if (availability == NULL) {
+		totals_free(sum);
+		return;
+	}
 	conf = supervisor->current->conf;
-	status_read(&status, supervisor, sum);
+	status_read(&status, supervisor, sum, availability);
 	/* Round up, so that even the first sample covers some time. */
 	now_s = status.uptime_s + 1;
 	for (i = 0; i < conf->ntargets; i++)
@@ -433,5 +439,6 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	if (out != NULL)
 		status_page_print(out, page, &status, supervisor);
 	out_file_end(&page->file, "status_page", conf->status_page, out);
+	free(availability);
 	totals_free(sum);
 }

@@ -1,13 +1,16 @@
 /* SPDX-License-Identifier: ISC */
 #include "parent/supervisor/availability.h"
 
+#include <stdlib.h>
+
+#include "lib/base/log.h"
 #include "lib/request/route.h"
 
 struct assessment {
 	const struct generation *generation;
 	void (*visit)(void *arg, const struct blocked_zone *blocked);
 	void *arg;
-	struct availability result;
+	size_t nworking, nblocked;
 };
 
 /* Sorts the targets that cannot confirm an update of a zone by their cause. */
@@ -51,10 +54,10 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 
 	if (found.has_worker &&
 	    route_can_confirm(conf, &conf->clients[key], enabled, able)) {
-		assessment->result.nworking++;
+		assessment->nworking++;
 		return;
 	}
-	assessment->result.nblocked++;
+	assessment->nblocked++;
 	found.key = key;
 	if (assessment->visit != NULL)
 		assessment->visit(assessment->arg, &found);
@@ -63,7 +66,7 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 /* Judges either the zones or the domains of a key, as far as they involve one
  * of these targets. Returns the targets of those that it has judged. */
 static target_set
-judge_key(struct assessment *assessment, size_t key, bool of_domains,
+judge_zones(struct assessment *assessment, size_t key, bool of_domains,
     target_set targets)
 {
 	const struct conf *conf = assessment->generation->conf;
@@ -89,31 +92,55 @@ judge_key(struct assessment *assessment, size_t key, bool of_domains,
 	return involved;
 }
 
-struct availability
-availability_assess(struct generation *generation,
+/* Returns whether the key cannot update some zone. */
+static bool
+judge_key(struct assessment *assessment, size_t key)
+{
+	size_t nblocked = assessment->nblocked;
+	target_set with_zones =
+	    judge_zones(assessment, key, false, TARGETS_ALL);
+	target_set without_zones = targets_without(TARGETS_ALL, with_zones);
+
+	/* A domain stands in for zones that are not known yet. */
+	(void)judge_zones(assessment, key, true, without_zones);
+	return assessment->nblocked > nblocked;
+}
+
+struct availability *
+availability_assess(const struct generation *generation)
+{
+	struct assessment assessment = {.generation = generation};
+	size_t nkeys = generation->conf->nclients, key;
+	struct availability *result =
+	    malloc(sizeof(*result) + nkeys * sizeof(result->is_key_blocked[0]));
+
+	if (result == NULL) {
+		log_error("statistics: out of memory");
+		return NULL;
+	}
+	for (key = 0; key < nkeys; key++)
+		result->is_key_blocked[key] = judge_key(&assessment, key);
+	result->nworking = assessment.nworking;
+	result->nblocked = assessment.nblocked;
+	return result;
+}
+
+void
+availability_list_blocked(const struct generation *generation,
     void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg)
 {
 	struct assessment assessment = {
 	    .generation = generation, .visit = visit, .arg = arg};
 	size_t key;
 
-	for (key = 0; key < generation->conf->nclients; key++) {
-		size_t nblocked = assessment.result.nblocked;
-		target_set with_zones =
-		    judge_key(&assessment, key, false, UINT32_MAX);
-
-		/* A domain stands in for zones that are not known yet. */
-		(void)judge_key(&assessment, key, true, ~with_zones);
-		generation->is_key_blocked[key] =
-		    assessment.result.nblocked > nblocked;
-	}
-	return assessment.result;
+	for (key = 0; key < generation->conf->nclients; key++)
+		(void)judge_key(&assessment, key);
 }
 
 bool
-availability_is_down(struct availability availability)
+availability_is_down(const struct availability *availability)
 {
-	return availability.nworking == 0 && availability.nblocked > 0;
+	return availability->nworking == 0 && availability->nblocked > 0;
 }
 
 static void

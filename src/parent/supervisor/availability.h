@@ -19,18 +19,25 @@ struct blocked_zone {
 	target_set outdated; /* their copies of a synced zone take no updates */
 };
 
-/* The numbers of pairs of a key and one of its zones. */
+/* Which updates would work at one moment. */
 struct availability {
-	size_t nworking, nblocked;
+	size_t nworking, nblocked; /* pairs of a key and one of its zones */
+	/* By index into conf->clients: the key cannot update some zone. */
+	bool is_key_blocked[];
 };
 
-/* Judges all pairs, and sets generation->is_key_blocked. Calls visit(), unless
- * it is NULL, for each one that is blocked. A target that has not been checked
- * yet is assumed to work. */
-struct availability availability_assess(struct generation *generation,
+/*
+ * Judges each pair of a key and one of its zones. A target that has not been
+ * checked yet is assumed to work. Returns the result, which the caller frees
+ * with free(), or NULL after logging if out of memory.
+ */
+struct availability *availability_assess(const struct generation *generation);
+/* Calls visit() for each pair of a key and a zone that is blocked now, in the
+ * order of the keys. blocked is valid only during that call. */
+void availability_list_blocked(const struct generation *generation,
     void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg);
 /* Returns whether no key can update any zone. */
-bool availability_is_down(struct availability availability);
+bool availability_is_down(const struct availability *availability);
 /* Appends why a zone is blocked. */
 void availability_add_cause(struct sbuf *text, const struct conf *conf,
     const struct blocked_zone *blocked);

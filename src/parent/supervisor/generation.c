@@ -185,11 +185,10 @@ generation_new(
 	generation->env = env;
 	generation->number = ++env->last_number;
 	generation->conf = conf;
-	generation->is_key_blocked = calloc(conf->nclients, sizeof(bool));
 	resolver_init(&generation->resolver, conf, erase_secrets, env);
 	generation->base = totals_new(conf);
-	if (generation->base == NULL || generation->is_key_blocked == NULL ||
-	    !list_zones(generation) || !create_children(generation))
+	if (generation->base == NULL || !list_zones(generation) ||
+	    !create_children(generation))
 		log_error("cannot start the workers: out of memory");
 	else if ((generation->sync_status = shared_status_new(conf)) != NULL &&
 		 relay_open(&generation->relays, conf->workers) &&
@@ -215,7 +214,6 @@ generation_free(struct generation *generation, const struct listen_set *keep)
 	}
 	free(generation->children);
 	totals_free(generation->base);
-	free(generation->is_key_blocked);
 	free(generation->zones);
 	shared_status_free(generation->sync_status, generation->conf);
 	relay_close(&generation->relays);

@@ -52,7 +52,6 @@ struct generation {
 	 * previous generations. */
 	struct totals *base;
 	struct missed_updates missed[CONF_TARGETS_MAX]; /* in this generation */
-	bool *is_key_blocked; /* by key; set by availability_assess() */
 	uint64_t serving_since_s; /* Unix time when it began to serve */
 	uint64_t until_us; /* deadline for leaving the current state */
 	uint64_t due_us; /* expected time of the next tick */

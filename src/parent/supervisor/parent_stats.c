@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "parent/supervisor/parent_stats.h"
 
+#include <stdlib.h>
+
 #include "lib/base/mono.h"
-#include "parent/supervisor/availability.h"
 
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
@@ -21,16 +22,16 @@ parent_stats_collect(const struct supervisor *supervisor)
 }
 
 struct metrics_info
-parent_stats_info(const struct supervisor *supervisor)
+parent_stats_info(const struct supervisor *supervisor,
+    const struct availability *availability)
 {
 	struct metrics_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = supervisor->start_time_s,
 	    .generation = supervisor->current->number,
 	    .reload_time_s = supervisor->current->serving_since_s,
 	    .now_us = mono_us(),
-	    .is_down = availability_is_down(
-		availability_assess(supervisor->current, NULL, NULL)),
-	    .is_key_blocked = supervisor->current->is_key_blocked,
+	    .is_down = availability_is_down(availability),
+	    .is_key_blocked = availability->is_key_blocked,
 	    .is_reload_ok = supervisor->reload.is_ok,
 	    .restarts = supervisor->restarts,
 	    .log_dropped = log_dropped(),
@@ -74,6 +75,7 @@ has_file(const struct supervisor *supervisor)
 void
 parent_stats_write_file(struct supervisor *supervisor)
 {
+	struct availability *availability;
 	struct metrics_info info;
 	const struct conf *conf;
 	struct totals *sum;
@@ -82,13 +84,19 @@ parent_stats_write_file(struct supervisor *supervisor)
 	if (!has_file(supervisor) ||
 	    (sum = parent_stats_collect(supervisor)) == NULL)
 		return;
-	info = parent_stats_info(supervisor);
+	availability = availability_assess(supervisor->current);
+	if (availability == NULL) {
+		totals_free(sum);
+		return;
+	}
+	info = parent_stats_info(supervisor, availability);
 	conf = supervisor->current->conf;
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
 		metrics_prometheus(out, conf, sum, &info);
 	out_file_end(
 	    &supervisor->stats_file, "stats_file", conf->stats_file, out);
+	free(availability);
 	totals_free(sum);
 }
 

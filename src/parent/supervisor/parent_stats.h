@@ -9,13 +9,19 @@
 #define PARENT_SUPERVISOR_PARENT_STATS_H
 
 #include "parent/metrics/metrics.h"
+#include "parent/supervisor/availability.h"
 #include "parent/supervisor/supervisor.h"
 
 /* Returns the totals, which the caller frees with totals_free(). Returns NULL
  * if out of memory or if there is no current generation. */
 struct totals *parent_stats_collect(const struct supervisor *supervisor);
-/* Returns daemon and zone state for reports. Requires a current generation. */
-struct metrics_info parent_stats_info(const struct supervisor *supervisor);
+/*
+ * Rereads the states of the synced zones, and returns the values that the
+ * parent adds to the metrics. The result points into availability, and into the
+ * current generation, which must exist.
+ */
+struct metrics_info parent_stats_info(const struct supervisor *supervisor,
+    const struct availability *availability);
 
 /* Moves the counters of exited workers from the current generation to its
  * successor. */

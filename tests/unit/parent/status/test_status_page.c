@@ -102,6 +102,7 @@ render(struct site *site, const char *name, enum daemon_state state)
 	static const struct totals no_keys;
 	const struct status v = {.state = state,
 	    .sum = &no_keys,
+	    .keys.sum = &no_keys,
 	    .uptime_s = 500000,
 	    .workers = 2,
 	    .received = 81236,

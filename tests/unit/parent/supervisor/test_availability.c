@@ -33,7 +33,6 @@ static struct {
 	struct child workers[WORKERS];
 	struct zone_health zones[WORKERS][ZONES_MAX];
 	struct sync_status sync_status[TARGETS];
-	bool is_key_blocked[KEYS];
 } site;
 
 /* One key and one zone. */
@@ -173,7 +172,6 @@ build_site(void)
 	site.generation.conf = &site.conf;
 	site.generation.children = site.workers;
 	site.generation.sync_status = site.sync_status;
-	site.generation.is_key_blocked = site.is_key_blocked;
 }
 
 static struct zone_health *
@@ -248,15 +246,17 @@ static void
 check_pair(const struct pair_row *row)
 {
 	bool is_blocked = row->cause != NULL;
-	struct availability result;
+	struct availability *result = availability_assess(&site.generation);
 	char cause[TEXT_SIZE];
 	struct sbuf text;
 
 	sbuf_init(&text, cause, sizeof(cause));
-	result = availability_assess(&site.generation, add_cause, &text);
-	check_row_int(row->name, result.nworking, !is_blocked);
-	check_row_int(row->name, result.nblocked, is_blocked);
+	assert_non_null(result);
+	availability_list_blocked(&site.generation, add_cause, &text);
+	check_row_int(row->name, result->nworking, !is_blocked);
+	check_row_int(row->name, result->nblocked, is_blocked);
 	check_row_int(row->name, availability_is_down(result), is_blocked);
+	free(result);
 	if (strcmp(cause, is_blocked ? row->cause : "") != 0)
 		fail_msg("row \"%s\": the cause is \"%s\"", row->name, cause);
 }
@@ -296,8 +296,6 @@ build_keys_and_zones(const struct site_row *row)
 		if (row->key_strategies[i] != 0)
 			site.keys[i].require_confirmation =
 			    row->key_strategies[i];
-		/* The assessment must replace an earlier, opposite result. */
-		site.is_key_blocked[i] = row->nblocked[i] == 0;
 	}
 }
 
@@ -312,20 +310,21 @@ count_by_key(void *arg, const struct blocked_zone *blocked)
 static void
 check_counts(const struct site_row *row)
 {
-	struct availability result =
-	    availability_assess(&site.generation, NULL, NULL);
+	struct availability *result = availability_assess(&site.generation);
 	size_t visits[KEYS] = {0}, nblocked = 0, key;
 
-	(void)availability_assess(&site.generation, count_by_key, visits);
+	assert_non_null(result);
+	availability_list_blocked(&site.generation, count_by_key, visits);
 	for (key = 0; key < KEYS; key++) {
 		check_row_int(row->name, visits[key], row->nblocked[key]);
-		check_row_int(row->name, site.is_key_blocked[key],
+		check_row_int(row->name, result->is_key_blocked[key],
 		    row->nblocked[key] > 0);
 		nblocked += row->nblocked[key];
 	}
-	check_row_int(row->name, result.nworking, row->nworking);
-	check_row_int(row->name, result.nblocked, nblocked);
+	check_row_int(row->name, result->nworking, row->nworking);
+	check_row_int(row->name, result->nblocked, nblocked);
 	check_row_int(row->name, availability_is_down(result), row->is_down);
+	free(result);
 }
 
 static void
