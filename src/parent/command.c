@@ -21,8 +21,8 @@
 #define WAITING_MAX (CONTROL_PEERS_MAX - 2)
 #define RELOAD_WAIT_MS 30000
 
-/* Exit statuses of ddns-muxctl; "status" uses status_exit_code() instead. */
-enum { DONE = 0, FAILED = 1, REFUSED = 3, DEFERRED };
+/* A command returns an exit status, or this if its response comes later. */
+enum { DEFERRED = -1 };
 
 /* Request options and command requirements. */
 enum {
@@ -57,7 +57,7 @@ static int
 refuse(const struct command_request *request, const char *reason)
 {
 	fprintf(request->out, "%s\n", reason);
-	return REFUSED;
+	return CONTROL_REFUSED;
 }
 
 /* Read-only commands */
@@ -104,7 +104,7 @@ run_ping(struct command_request *request)
 	} else if (!is_ok) {
 		fputs("no workers running\n", request->out);
 	}
-	return is_ok ? DONE : FAILED;
+	return is_ok ? CONTROL_DONE : CONTROL_FAILED;
 }
 
 static int
@@ -120,7 +120,7 @@ run_stats(struct command_request *request)
 		metrics_json(request->out, conf, request->sum, &info);
 	else
 		metrics_text(request->out, conf, request->sum, &info);
-	return DONE;
+	return CONTROL_DONE;
 }
 
 /* Serves "ddns-muxctl lookup". */
@@ -133,7 +133,7 @@ run_problems(struct command_request *request)
 	    request->sum->worker.count[STAT_PROBLEM_DROPPED] > 0)
 		fputs(PROBLEM_TEXT_OVERFLOW, request->out);
 	problem_text_export(request->out, list);
-	return DONE;
+	return CONTROL_DONE;
 }
 
 /* Does not echo the name, which is untrusted input. */
@@ -151,7 +151,7 @@ run_verify(struct command_request *request)
 	else
 		live->limited_verify_us = mono_us();
 	supervisor_send_settings(request->supervisor);
-	return DONE;
+	return CONTROL_DONE;
 }
 
 /* Returns whether a pass that began after since_us has compared all copies of a
@@ -196,7 +196,7 @@ finish_wait(struct command_request *request, const char *error)
 		fprintf(request->out, "%s\n", error);
 		status_print_targets(request->out, request->supervisor);
 	}
-	return is_ok ? DONE : FAILED;
+	return is_ok ? CONTROL_DONE : CONTROL_FAILED;
 }
 
 /* Runs at each tick until done. Results from before the request are ignored,
@@ -224,22 +224,24 @@ run_wait(struct command_request *request)
 			return refuse(
 			    request, "too many concurrent wait commands");
 		peer->is_waiting = true;
-		control_defer(peer, PEER_REQUEST_READY, mono_us(), UINT_MAX);
+		peer->wait_start_us = mono_us();
+		control_defer(peer, PEER_REQUEST_READY, UINT_MAX);
 		(void)run_verify(request);
 	}
 	for (i = 0; i < conf->ntargets; i++) {
 		if (target != NULL && target != &conf->targets[i])
 			continue;
-		if (!health_is_ok(
-			&request->supervisor->health.targets[i], peer->number))
+		if (!health_is_ok(&request->supervisor->health.targets[i],
+			peer->wait_start_us))
 			targets_add(&awaited, i);
 	}
 	if (awaited == 0)
 		return finish_wait(request, NULL);
-	if (has_conflict(request->supervisor->current, awaited, peer->number))
+	if (has_conflict(
+		request->supervisor->current, awaited, peer->wait_start_us))
 		return finish_wait(request, "a conflict needs your decision");
 	if (request->value == NULL ||
-	    mono_us() - peer->number <
+	    mono_us() - peer->wait_start_us <
 		strtoul(request->value, NULL, 10) * UINT64_C(1000000))
 		return DEFERRED;
 	return finish_wait(
@@ -255,8 +257,8 @@ run_reload(struct command_request *request)
 
 	reload->is_requested = true;
 	/* Wait for a new reload: one in progress may have read the old file. */
-	control_defer(
-	    request->peer, PEER_RELOADING, reload->started + 1, RELOAD_WAIT_MS);
+	request->peer->awaited_reload = reload->started + 1;
+	control_defer(request->peer, PEER_RELOADING, RELOAD_WAIT_MS);
 	return DEFERRED;
 }
 
@@ -286,7 +288,7 @@ run_disable(struct command_request *request)
 		 request->supervisor->current->conf->state_dir[0] == '\0')
 		fputs("a restart will undo this: state_dir is not set\n",
 		    request->out);
-	return error != 0 ? FAILED : DONE;
+	return error != 0 ? CONTROL_FAILED : CONTROL_DONE;
 }
 
 static int
@@ -301,7 +303,7 @@ run_log_level(struct command_request *request)
 	log_set_level(LEVEL_NOTICE);
 	log_notice("log level: %s", request->words[1]);
 	supervisor_set_log_level(request->supervisor, level);
-	return DONE;
+	return CONTROL_DONE;
 }
 
 static const struct command {
@@ -414,7 +416,7 @@ handle_request(
 
 	request.out = open_memstream(&text, &len);
 	if (request.out == NULL) {
-		control_respond(peer, REFUSED, NULL);
+		control_respond(peer, CONTROL_REFUSED, NULL);
 		return;
 	}
 	request.json.out = request.out;
@@ -442,8 +444,9 @@ command_tick(struct control *control, struct supervisor *supervisor)
 		if (peer->state == PEER_REQUEST_READY)
 			handle_request(control, supervisor, peer);
 		else if (peer->state == PEER_RELOADING &&
-			 peer->number <= reload->ended)
-			control_respond(peer, reload->is_ok ? DONE : FAILED,
+			 peer->awaited_reload <= reload->ended)
+			control_respond(peer,
+			    reload->is_ok ? CONTROL_DONE : CONTROL_FAILED,
 			    reload->text.text);
 	}
 }

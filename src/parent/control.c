@@ -113,7 +113,7 @@ accept_peers(struct control *control)
 			close_peer(peer);
 		else if (!control_is_admin(peer) &&
 			 count_read_only(control) > READ_ONLY_MAX)
-			control_respond(peer, 3,
+			control_respond(peer, CONTROL_REFUSED,
 			    "too many read-only control connections\n");
 	}
 }
@@ -206,8 +206,8 @@ control_tick(struct control *control)
 		if (now < peer->until_us)
 			due = peer->until_us < due ? peer->until_us : due;
 		else if (peer->state == PEER_RELOADING)
-			control_respond(
-			    peer, 3, "timeout: no response from the workers\n");
+			control_respond(peer, CONTROL_REFUSED,
+			    "timeout: no response from the workers\n");
 		else
 			close_peer(peer);
 	}
@@ -245,7 +245,8 @@ control_has_peer(const struct control *control, enum peer_state state)
 void
 control_respond(struct peer *peer, int status, const char *text)
 {
-	int len = asprintf(&peer->out, "%d\n%s", text != NULL ? status : 3,
+	int len = asprintf(&peer->out, "%d\n%s",
+	    text != NULL ? status : CONTROL_REFUSED,
 	    text != NULL ? text : "out of memory\n");
 
 	if (len == -1) {
@@ -260,12 +261,10 @@ control_respond(struct peer *peer, int status, const char *text)
 }
 
 void
-control_defer(
-    struct peer *peer, enum peer_state state, uint64_t number, unsigned ms)
+control_defer(struct peer *peer, enum peer_state state, unsigned timeout_ms)
 {
 	peer->state = state;
-	peer->number = number;
-	peer->until_us = mono_us() + (uint64_t)ms * 1000;
+	peer->until_us = mono_us() + (uint64_t)timeout_ms * 1000;
 }
 
 /* Returns whether the process may switch to a group, as root or with Linux's

@@ -30,6 +30,14 @@
 
 struct conf;
 
+/* Exit statuses of ddns-muxctl(8). Those of "status" come from
+ * status_exit_code() instead, unless the command is refused. */
+enum {
+	CONTROL_DONE = 0,
+	CONTROL_FAILED = 1, /* the command has run, and reports a failure */
+	CONTROL_REFUSED = 3 /* the command was not run, or has no result */
+};
+
 /* The transitions are listed at the top of this file. */
 enum peer_state {
 	PEER_UNUSED,
@@ -39,7 +47,7 @@ enum peer_state {
 	PEER_WRITE_RESPONSE
 };
 
-/* One connection to the control socket. */
+/* One connection to the control socket. Times are those of mono_us(). */
 struct peer {
 	enum peer_state state;
 	int fd;
@@ -51,10 +59,8 @@ struct peer {
 	char *out; /* output buffer, owned by the peer */
 	size_t len;
 	size_t sent;
-	/* PEER_RELOADING: the number of the reload. Otherwise, for a command
-	 * that waits for the next poll or zone comparison, the time when the
-	 * command arrived (mono_us). */
-	uint64_t number;
+	uint64_t wait_start_us; /* if is_waiting: when "wait" began */
+	uint64_t awaited_reload; /* in PEER_RELOADING: its number, from 1 */
 };
 
 /* The control socket and its connections. */
@@ -88,10 +94,15 @@ size_t control_count_waiting(const struct control *control);
 /* Returns whether any peer is in the given state. */
 bool control_has_peer(const struct control *control, enum peer_state state);
 
-/* Sends a copy of text, then closes. NULL sends an out-of-memory error. */
+/*
+ * Sends an exit status and a copy of text (lib/net/control_proto.h), and then
+ * closes the connection. If text is NULL, sends CONTROL_REFUSED and "out of
+ * memory" instead. If the copy or the write fails, only closes the connection.
+ */
 void control_respond(struct peer *peer, int status, const char *text);
-/* Defers the response: sets the peer's state and number, and a timeout. */
+/* Defers the response, and puts the peer into a state. After timeout_ms, a peer
+ * in PEER_RELOADING gets CONTROL_REFUSED, and any other is disconnected. */
 void control_defer(
-    struct peer *peer, enum peer_state state, uint64_t number, unsigned ms);
+    struct peer *peer, enum peer_state state, unsigned timeout_ms);
 
 #endif

@@ -113,7 +113,7 @@ child_fork(struct child *child, struct worker_setup *setup)
 void
 child_run(const struct worker_setup *setup)
 {
-	int keep[3 + (LISTENERS_MAX + 1) * CONF_WORKERS_MAX];
+	int keep[WORKER_PARENT_FDS + (LISTENERS_MAX + 1) * CONF_WORKERS_MAX];
 	size_t n = 0, i;
 
 	keep[n++] = setup->stats_fd;

@@ -47,7 +47,7 @@ derive_state(const struct target_health *target, bool is_disabled)
 		return TARGET_CHECKING;
 	if (target->nrefused > 0 && target->naccepted == 0)
 		return TARGET_REFUSING;
-	return target->synced_us == 0 ? TARGET_OUT_OF_SYNC : TARGET_UP;
+	return target->is_in_sync ? TARGET_UP : TARGET_OUT_OF_SYNC;
 }
 
 bool
@@ -142,14 +142,18 @@ read_zones(struct health *health, struct generation *generation)
 	size_t i;
 
 	generation_read_zones(generation);
-	for (i = 0; i < generation->conf->ntargets; i++)
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		health->targets[i].is_in_sync = true;
 		health->targets[i].synced_us = UINT64_MAX;
+	}
 	for (synced = generation->zones;
 	     synced < generation->zones + generation->nzones; synced++) {
 		struct target_health *target = &health->targets[synced->target];
 
-		target->synced_us = mono_min(target->synced_us,
-		    synced->state == SYNC_IN_SYNC ? synced->pass_us : 0);
+		if (synced->state != SYNC_IN_SYNC || synced->pass_us == 0)
+			target->is_in_sync = false;
+		target->synced_us =
+		    mono_min(target->synced_us, synced->pass_us);
 	}
 	health->read_us = mono_us();
 }

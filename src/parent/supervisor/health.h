@@ -41,8 +41,9 @@ struct target_health {
 	enum target_state known;
 	uint64_t since_s;
 	uint64_t outage_s; /* Unix time when the outage began, or 0 */
-	/* Start of the oldest pass (comparison; worker/pass/pass.h) that
-	 * verified a zone; 0: not all in sync; UINT64_MAX: no synced zones. */
+	bool is_in_sync; /* in all of its synced zones */
+	/* If is_in_sync: the start of the oldest of the zones' last passes
+	 * (worker/pass/pass.h), or UINT64_MAX if there is no synced zone. */
 	uint64_t synced_us;
 	struct probe_health report; /* the one that takes precedence */
 	size_t nrefused, naccepted; /* zones, by their last check */

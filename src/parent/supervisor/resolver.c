@@ -126,6 +126,7 @@ end_lookup(struct resolver *resolver, size_t target, const char *reason)
 	struct resolver_target *resolved = &resolver->targets[target];
 	char previous[RESOLVER_ERROR_SIZE];
 
+	resolved->has_result = true;
 	resolved->next_us = mono_us() + INTERVAL_US;
 	strlcpy(previous, resolved->error, sizeof(previous));
 	resolved->error[0] = '\0';
@@ -219,7 +220,7 @@ resolver_tick(struct resolver *resolver)
 
 	for (i = 0; i < resolver->conf->ntargets; i++) {
 		const struct resolver_target *resolved = &resolver->targets[i];
-		bool is_due = resolved->next_us == 0 ||
+		bool is_due = !resolved->has_result ||
 			      (resolved->need != RESOLVER_NOTHING &&
 				  mono_us() >= resolved->next_us);
 
@@ -238,7 +239,7 @@ resolver_is_ready(const struct resolver *resolver)
 
 	for (i = 0; i < resolver->conf->ntargets; i++) {
 		if (resolver->conf->targets[i].host[0] != '\0' &&
-		    resolver->targets[i].next_us == 0)
+		    !resolver->targets[i].has_result)
 			return mono_us() >= resolver->ready_us;
 	}
 	return true;

@@ -28,8 +28,8 @@ struct resolver_target {
 	pid_t pid; /* of the running lookup, or 0 */
 	int fd; /* its pipe */
 	enum resolver_need need; /* set by health_tick() */
-	/* Earliest next lookup (mono_us); 0: no lookup has ended yet. */
-	uint64_t next_us;
+	bool has_result; /* a lookup has ended, with or without success */
+	uint64_t next_us; /* earliest next lookup (mono_us) */
 	char error[RESOLVER_ERROR_SIZE]; /* of the last lookup, or "" */
 };
 

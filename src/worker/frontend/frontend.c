@@ -74,7 +74,7 @@ frontend_set_time(struct frontend *frontend, uint64_t now_us, uint64_t now_s)
 	frontend->now_s = frontend->verifier.now_s = now_s;
 }
 
-int
+enum udp_result
 frontend_receive_udp(struct frontend *frontend, int fd)
 {
 	static const struct request unparsed = {.is_tcp = false};
@@ -84,7 +84,7 @@ frontend_receive_udp(struct frontend *frontend, int fd)
 
 	/* No datagram, or an ICMP error for an earlier response. */
 	if (len == -1)
-		return -1;
+		return UDP_NONE;
 	frontend->stats.worker.count[STAT_RECEIVED_UDP]++;
 	/* The client has timed out and may have retried elsewhere. Applying the
 	 * update now could undo a later change. */
@@ -92,12 +92,12 @@ frontend_receive_udp(struct frontend *frontend, int fd)
 	    (uint64_t)frontend->conf->client_deadline_ms * 1000) {
 		worker_stats_count(&frontend->stats, STAT_STALE_REQUEST,
 		    &peer.remote, &unparsed);
-		return 0;
+		return UDP_STALE;
 	}
 	slot->origin = (struct request_origin){
 	    .fd = fd, .from = peer.remote, .to = peer.local};
 	slot_store(slot, slot->data, (size_t)len);
-	return 1;
+	return UDP_REQUEST;
 }
 
 void

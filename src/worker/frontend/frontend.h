@@ -43,10 +43,16 @@ void frontend_free(struct frontend *frontend);
 void frontend_set_time(
     struct frontend *frontend, uint64_t now_us, uint64_t now_s);
 
-/* Receives a datagram from a listener into the spare slot (slot.h). Returns 1
- * for a request, 0 if it was dropped for having waited client_deadline_ms, or
- * -1 if there is none. */
-int frontend_receive_udp(struct frontend *frontend, int fd);
+/* The result of frontend_receive_udp(). */
+enum udp_result {
+	UDP_REQUEST, /* the spare slot has a message */
+	UDP_STALE, /* dropped and counted: it had waited client_deadline_ms */
+	UDP_NONE /* no datagram was queued, or the socket had an error */
+};
+
+/* Receives a datagram from the listener fd into the spare slot (slot.h),
+ * without blocking. */
+enum udp_result frontend_receive_udp(struct frontend *frontend, int fd);
 /* Sends a UDP response. Errors are only counted, because clients retry. */
 void frontend_send_udp(struct frontend *frontend,
     const struct request_origin *to, const uint8_t *wire, size_t len);

@@ -12,6 +12,7 @@
 /* Escaped names are truncated to this many characters. */
 #define LOGGED_NAME_MAX 200
 #define CLIENT_TEXT_MAX (ADDR_TEXT_MAX + sizeof("/tcp"))
+#define ANOMALIES_MAX 3 /* of one update; see find_anomalies() */
 
 static void
 add_name(struct sbuf *line, const char *label, const struct name *name)
@@ -159,7 +160,7 @@ format_update(
 
 /* Returns the number of the update's anomalies, and stores their counters. */
 static size_t
-find_anomalies(const struct update *update, enum counter found[3])
+find_anomalies(const struct update *update, enum counter found[ANOMALIES_MAX])
 {
 	size_t n = 0;
 
@@ -176,7 +177,7 @@ find_anomalies(const struct update *update, enum counter found[3])
 bool
 request_log_is_needed(const struct slot *slot)
 {
-	enum counter found[3];
+	enum counter found[ANOMALIES_MAX];
 
 	return log_is_enabled(LEVEL_INFO) ||
 	       find_anomalies(&slot->update, found) > 0;
@@ -185,7 +186,7 @@ request_log_is_needed(const struct slot *slot)
 void
 request_log_update(struct frontend *frontend, const struct slot *slot)
 {
-	enum counter found[3];
+	enum counter found[ANOMALIES_MAX];
 	size_t nfound = find_anomalies(&slot->update, found);
 	unsigned suppressed;
 	enum log_level level = LEVEL_INFO;

@@ -13,6 +13,8 @@
 /* Retry interval and time limit while waiting for capacity. */
 #define RETRY_US 10000
 #define WAIT_MAX_US 4000000
+/* Size of a response relative to its signed query, beyond rate_limit. */
+#define AMPLIFICATION_MAX 3
 
 static void try_next_target(struct query_proxy *proxy, struct slot *slot);
 static void finish_query(struct query_proxy *proxy, struct slot *slot);
@@ -192,10 +194,11 @@ finish_query(struct query_proxy *proxy, struct slot *slot)
 		    : query_rewrite_response_limit(req);
 	/* A signed query can be replayed from a forged address: limit the
 	 * amplification to a factor of three, as RFC 9000 8 does. */
-	if (!req->is_tcp && req->has_tsig && limit > 3 * req->len &&
+	if (!req->is_tcp && req->has_tsig &&
+	    limit > AMPLIFICATION_MAX * req->len &&
 	    !rate_limit_allow(&frontend->rate_limit, frontend->conf->rate_limit,
 		&slot->origin.from, frontend->now_us))
-		limit = 3 * req->len;
+		limit = AMPLIFICATION_MAX * req->len;
 	len = query_rewrite_response(req,
 	    verify_hmac(&frontend->verifier, req->client), frontend->now_s,
 	    limit, slot->data, len);
