@@ -235,7 +235,7 @@ run_wait(struct command_request *request)
 			peer->wait_start_us))
 			targets_add(&awaited, i);
 	}
-	if (awaited == 0)
+	if (targets_is_empty(awaited))
 		return finish_wait(request, NULL);
 	if (has_conflict(
 		request->supervisor->current, awaited, peer->wait_start_us))

@@ -29,7 +29,7 @@ monitor_init(struct monitor *monitor, const struct conf *conf,
 	if (monitor->states == NULL ||
 	    !zone_health_init(&monitor->zones, conf, worker))
 		return false;
-	monitor_reset(monitor, UINT32_MAX);
+	monitor_reset(monitor, TARGETS_ALL);
 	return true;
 }
 
@@ -133,7 +133,7 @@ next_zone(const struct monitor *monitor, size_t t, size_t *cursor,
 static target_set
 select_synced(const struct zone_health *zone)
 {
-	return zone->is_synced ? zone->targets : 0;
+	return zone->is_synced ? zone->targets : TARGETS_EMPTY;
 }
 
 static target_set
@@ -216,9 +216,9 @@ void
 monitor_note_update(struct monitor *monitor, const struct name *name,
     target_set confirmed, target_set failed)
 {
-	struct zone_health *zone =
-	    confirmed != 0 ? zone_health_add(&monitor->zones, name)
-			   : zone_health_find(&monitor->zones, name);
+	struct zone_health *zone = targets_is_empty(confirmed)
+				       ? zone_health_find(&monitor->zones, name)
+				       : zone_health_add(&monitor->zones, name);
 	size_t t;
 
 	if (zone == NULL)
@@ -469,7 +469,7 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
 	size_t t = job->result.target;
 	struct monitor_target *monitored = &monitor->states[t];
-	target_set changed = TARGETS_EMPTY;
+	bool has_changed = false;
 
 	/* Only polls decide whether the target is down, or merely busy. */
 	if (!job->result.steps[PROBE_QUERY].has_response ||
@@ -479,14 +479,18 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 		return;
 	}
 	if (job->zone != NULL) {
-		changed = job->zone->refusing;
+		bool was_refusing = targets_contain(job->zone->refusing, t);
+
 		store_probe(monitor, job->zone, &job->result);
-		changed ^= job->zone->refusing;
+		has_changed =
+		    targets_contain(job->zone->refusing, t) != was_refusing;
 	}
-	if (monitored->round_us != 0)
+	if (monitored->round_us != 0) {
 		continue_round(monitor, t, now_us);
-	else /* One change on a server often concerns all of its zones. */
-		monitor_request_check(monitor, changed);
+	} else if (has_changed) {
+		/* One change on a server often concerns all of its zones. */
+		monitor_request_check(monitor, targets_only(t));
+	}
 }
 
 uint64_t
@@ -518,8 +522,8 @@ has_next_step(const struct monitor_job *job)
 		return zone->is_synced && probe_is_ok(&job->result);
 	/* A domain gets no update, unless that helps to explain a TSIG
 	 * error. */
-	return zone->is_synced || zone->present != 0 || query->has_records ||
-	       probe_is_tsig_error(query);
+	return zone->is_synced || !targets_is_empty(zone->present) ||
+	       query->has_records || probe_is_tsig_error(query);
 }
 
 void

@@ -57,7 +57,8 @@ struct monitor_target {
 	uint8_t response[DNS_MSG_MAX]; /* to the poll */
 };
 
-/* Sets of targets are bit masks. */
+/* The health of a worker's targets. The two sets are independent: a target that
+ * has rejected our key stays in rejecting_key while it is unreachable. */
 struct monitor {
 	const struct conf *conf;
 	struct target *const *targets;

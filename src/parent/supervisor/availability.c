@@ -13,32 +13,72 @@ struct assessment {
 	size_t nworking, nblocked;
 };
 
-/* Sorts the targets that cannot confirm an update of a zone by their cause. */
+/* Returns the targets whose copies of a zone take updates. */
+static target_set
+find_writable(const struct generation *generation,
+    const struct zone_health *zone, target_set enabled, target_set up)
+{
+	target_set readable =
+	    targets_without(up, zone->absent | zone->rejecting_key);
+
+	if (!zone->is_synced)
+		return zone->targets;
+	return sync_status_writable(generation->sync_status, generation->conf,
+	    &zone->name, readable, enabled);
+}
+
 static struct blocked_zone
 find_obstacles(const struct generation *generation, const struct child *owner,
     const struct zone_health *zone)
 {
 	target_set enabled =
 	    targets_without(zone->targets, generation->live_settings.disabled);
-	struct blocked_zone found = {.zone = zone,
-	    .has_worker = owner->pid != 0 && owner->is_ready,
-	    .disabled = zone->targets & ~enabled};
-	target_set up, readable;
+	struct blocked_zone found = {
+	    .zone = zone, .has_worker = owner->pid != 0 && owner->is_ready};
+	target_set failing = zone_health_failing(zone);
+	target_set absent = failing & zone->absent;
+	target_set up = TARGETS_EMPTY, writable;
 	size_t t;
 
 	TARGETS_FOREACH (t, enabled) {
-		if (owner->health[t].state == PROBE_DOWN)
-			targets_add(&found.down, t);
+		if (owner->health[t].state != PROBE_DOWN)
+			targets_add(&up, t);
 	}
-	up = targets_without(enabled, found.down);
-	readable = up & ~zone->absent & ~zone->rejecting_key;
-	found.refusing = up & zone_health_failing(zone);
-	if (zone->is_synced)
-		found.outdated =
-		    up & ~found.refusing &
-		    ~sync_status_writable(generation->sync_status,
-			generation->conf, &zone->name, readable, enabled);
+	writable = find_writable(generation, zone, enabled, up);
+	TARGETS_FOREACH (t, zone->targets) {
+		if (!targets_contain(enabled, t))
+			found.obstacles[t] = OBSTACLE_DISABLED;
+		else if (!targets_contain(up, t))
+			found.obstacles[t] = OBSTACLE_DOWN;
+		else if (targets_contain(absent, t))
+			found.obstacles[t] = OBSTACLE_ABSENT;
+		else if (targets_contain(failing, t))
+			found.obstacles[t] = OBSTACLE_REFUSING;
+		else if (!targets_contain(writable, t))
+			found.obstacles[t] = OBSTACLE_OUTDATED;
+	}
 	return found;
+}
+
+/* Returns the zone's targets that have this obstacle. */
+static target_set
+select_targets(const struct blocked_zone *blocked, enum obstacle obstacle)
+{
+	target_set selected = TARGETS_EMPTY;
+	size_t t;
+
+	TARGETS_FOREACH (t, blocked->zone->targets) {
+		if (blocked->obstacles[t] == obstacle)
+			targets_add(&selected, t);
+	}
+	return selected;
+}
+
+static target_set
+select_enabled(const struct blocked_zone *blocked)
+{
+	return targets_without(
+	    blocked->zone->targets, select_targets(blocked, OBSTACLE_DISABLED));
 }
 
 static void
@@ -48,9 +88,8 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 	const struct conf *conf = assessment->generation->conf;
 	struct blocked_zone found =
 	    find_obstacles(assessment->generation, owner, zone);
-	target_set enabled = targets_without(zone->targets, found.disabled);
-	target_set able =
-	    enabled & ~(found.down | found.refusing | found.outdated);
+	target_set enabled = select_enabled(&found);
+	target_set able = select_targets(&found, OBSTACLE_NONE);
 
 	if (found.has_worker &&
 	    route_can_confirm(conf, &conf->clients[key], enabled, able)) {
@@ -157,23 +196,25 @@ void
 availability_add_cause(struct sbuf *text, const struct conf *conf,
     const struct blocked_zone *blocked)
 {
-	const struct zone_health *zone = blocked->zone;
+	static const char *const predicates[OBSTACLE_COUNT] = {
+	    [OBSTACLE_DISABLED] = "is disabled",
+	    [OBSTACLE_DOWN] = "is down",
+	    [OBSTACLE_ABSENT] = "does not have the zone",
+	    [OBSTACLE_REFUSING] = "refuses updates",
+	    [OBSTACLE_OUTDATED] = "may be out of date"};
 	unsigned required = conf_confirmations(
 	    route_strategy(conf, &conf->clients[blocked->key]),
-	    targets_count(targets_without(zone->targets, blocked->disabled)));
+	    targets_count(select_enabled(blocked)));
+	enum obstacle obstacle;
 
 	if (!blocked->has_worker) {
 		sbuf_add(text, "its worker is not running; see the log");
 		return;
 	}
-	add_targets(text, conf, blocked->disabled, "is disabled");
-	add_targets(text, conf, blocked->down, "is down");
-	add_targets(text, conf, blocked->refusing & zone->absent,
-	    "does not have the zone");
-	add_targets(text, conf,
-	    targets_without(blocked->refusing, zone->absent),
-	    "refuses updates");
-	add_targets(text, conf, blocked->outdated, "may be out of date");
+	for (obstacle = OBSTACLE_DISABLED; obstacle < OBSTACLE_COUNT;
+	     obstacle++)
+		add_targets(text, conf, select_targets(blocked, obstacle),
+		    predicates[obstacle]);
 	if (required == 1)
 		sbuf_add(text, "and there is no other name server");
 	else

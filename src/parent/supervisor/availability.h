@@ -10,13 +10,24 @@
 
 #include "parent/supervisor/generation.h"
 
-/* A zone that a key cannot update. The sets of targets are disjoint. */
+/* Why a target cannot confirm an update of a zone: the first that applies. */
+enum obstacle {
+	OBSTACLE_NONE, /* it can, or the zone is not routed to it */
+	OBSTACLE_DISABLED,
+	OBSTACLE_DOWN,
+	OBSTACLE_ABSENT, /* it does not have the zone */
+	OBSTACLE_REFUSING, /* its check has failed for another reason */
+	/* Its copy takes no updates (doc/design/SYNC.md 2, rule 2). */
+	OBSTACLE_OUTDATED,
+	OBSTACLE_COUNT
+};
+
+/* A zone that a key cannot update. */
 struct blocked_zone {
 	size_t key; /* index into conf->clients */
 	const struct zone_health *zone;
 	bool has_worker; /* the worker that owns the zone is running */
-	target_set disabled, down, refusing;
-	target_set outdated; /* their copies of a synced zone take no updates */
+	enum obstacle obstacles[CONF_TARGETS_MAX]; /* by target */
 };
 
 /* Which updates would work at one moment. */

@@ -59,8 +59,7 @@ disabled_load(const struct conf *conf, bool *is_stale)
 		number++;
 		target = conf_find_target(conf, line);
 		if (target != NULL) {
-			targets |=
-			    targets_only((size_t)(target - conf->targets));
+			targets_add(&targets, (size_t)(target - conf->targets));
 			log_notice("target %s: still disabled", target->name);
 		} else if (invalid == 0) {
 			invalid = number;
@@ -97,8 +96,10 @@ disabled_save(const struct conf *conf, target_set targets)
 	if (!file_path(conf, path))
 		return 0;
 	out = out_file_begin(path);
-	TARGETS_FOREACH (t, out != NULL ? targets : 0)
-		fprintf(out, "%s\n", conf->targets[t].name);
+	if (out != NULL) {
+		TARGETS_FOREACH (t, targets)
+			fprintf(out, "%s\n", conf->targets[t].name);
+	}
 	out_file_end(&file, "state_dir", path, out);
 	if (file.error == 0)
 		sync_directory(conf->state_dir);

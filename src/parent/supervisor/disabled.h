@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Keeps the set of disabled targets across restarts, in the file "disabled" in
- * state_dir, which has one target name per line. Sets of targets are bit masks.
+ * state_dir, which has one target name per line.
  * Threads: the parent's only thread.
  */
 #ifndef PARENT_SUPERVISOR_DISABLED_H

@@ -46,7 +46,6 @@ struct generation {
 	    *zones; /* each synced zone on each of its targets */
 	size_t nzones;
 	struct relay_fds relays; /* sockets between the workers */
-	/* The bits of .disabled are indexes into conf->targets. */
 	struct live_settings live_settings;
 	/* Counters of exited workers and, in the current generation, of all
 	 * previous generations. */

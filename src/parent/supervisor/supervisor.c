@@ -101,7 +101,8 @@ inherit_disabled(
 		same = conf_find_target(
 		    previous->conf, generation->conf->targets[i].name);
 		if (same != NULL &&
-		    (previous->live_settings.disabled >> (same - targets) & 1))
+		    targets_contain(previous->live_settings.disabled,
+			(size_t)(same - targets)))
 			targets_add(&generation->live_settings.disabled, i);
 	}
 }
@@ -426,19 +427,17 @@ supervisor_set_disabled(
 {
 	const struct conf_target *target;
 	struct generation *generation;
-	target_set bit;
+	size_t t;
 
 	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
 		target = conf_find_target(generation->conf, name);
 		if (target == NULL)
 			continue;
-		bit =
-		    targets_only((size_t)(target - generation->conf->targets));
+		t = (size_t)(target - generation->conf->targets);
 		if (is_disabled)
-			generation->live_settings.disabled |= bit;
+			targets_add(&generation->live_settings.disabled, t);
 		else
-			generation->live_settings.disabled = targets_without(
-			    generation->live_settings.disabled, bit);
+			targets_remove(&generation->live_settings.disabled, t);
 	}
 	supervisor_send_settings(supervisor);
 	return disabled_save(supervisor->current->conf,

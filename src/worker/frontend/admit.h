@@ -12,8 +12,8 @@
  * Accepts the update that was just received into slot (slot.h), which becomes
  * SLOT_WAITING. Returns false, after responding to it or dropping it, if
  * is_closed (late in a worker's shutdown), too many updates are in flight (in
- * total, or for its key), all of its targets are in the bit mask "disabled", or
- * the replay cache does not return REPLAY_NEW.
+ * total, or for its key), all of its targets are disabled, or the replay cache
+ * does not return REPLAY_NEW.
  */
 bool admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
     target_set disabled);

@@ -162,14 +162,15 @@ format_update(
 static size_t
 find_anomalies(const struct update *update, enum counter found[ANOMALIES_MAX])
 {
+	bool is_applied_by_any = !targets_is_empty(update->applied);
+	bool is_applied_by_all = update->applied == update->req->targets;
 	size_t n = 0;
 
-	if (update->applied != update->req->targets &&
-	    fanout_is_divergent(&update->fanout))
+	if (!is_applied_by_all && fanout_is_divergent(&update->fanout))
 		found[n++] = STAT_RCODE_MISMATCH;
-	if (update->applied != 0 && update->applied != update->req->targets)
+	if (is_applied_by_any && !is_applied_by_all)
 		found[n++] = STAT_PARTIALLY_APPLIED;
-	if (update->applied != 0 && update->rcode == RCODE_SERVFAIL)
+	if (is_applied_by_any && update->rcode == RCODE_SERVFAIL)
 		found[n++] = STAT_APPLIED_UNCONFIRMED;
 	return n;
 }

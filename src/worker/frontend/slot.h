@@ -33,7 +33,7 @@ struct query_state {
 	/* False while the target has too many queries in flight. */
 	bool is_sent;
 	bool is_refused; /* the last target returned REFUSED */
-	target_set untried; /* set of targets not yet tried */
+	target_set untried; /* those that have not had the query yet */
 	size_t response_len; /* last authenticated response's length, or 0 */
 };
 

@@ -61,7 +61,7 @@ best_targets(const struct query_proxy *proxy, target_set targets,
 		if (proxy->frontend->now_us >= proxy->backoff_until_us[t])
 			targets_add(&responsive, t);
 	}
-	return responsive != 0 ? responsive : targets;
+	return targets_is_empty(responsive) ? targets : responsive;
 }
 
 /* Hands a zone transfer and its connection to a thread, if one is free. */
@@ -72,14 +72,14 @@ start_transfer(struct query_proxy *proxy, struct slot *slot)
 	struct xfr_proxy_job job = {.query = slot->req,
 	    .from = slot->origin.from,
 	    .fd = -1,
-	    .targets = slot->req.targets & ~proxy->disabled};
+	    .targets = targets_without(slot->req.targets, proxy->disabled)};
 
 	if (xfr_proxy_has_capacity(
 		proxy->xfr_proxy, slot->req.client, job.targets))
 		job.fd = client_tcp_detach(frontend->tcp, &slot->origin);
 	if (job.fd == -1)
 		return false;
-	if (job.targets != 0)
+	if (!targets_is_empty(job.targets))
 		job.preferred =
 		    best_targets(proxy, job.targets, &slot->req.msg.zone);
 	xfr_proxy_submit(proxy->xfr_proxy, &job);
@@ -127,7 +127,7 @@ try_next_target(struct query_proxy *proxy, struct slot *slot)
 	struct query_state *query = &slot->query;
 
 	query->untried = targets_without(query->untried, proxy->disabled);
-	if (query->untried != 0 &&
+	if (!targets_is_empty(query->untried) &&
 	    (query_rewrite_is_transfer(&slot->req) ? start_transfer(proxy, slot)
 						   : send_query(proxy, slot)))
 		return;

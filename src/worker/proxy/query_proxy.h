@@ -30,7 +30,11 @@ struct query_proxy {
 	struct sync_status *sync_status;
 	struct xfr_proxy *xfr_proxy;
 
-	/* Sets of targets that the worker keeps current. */
+	/*
+	 * The worker keeps these sets current. They can overlap: a target that
+	 * has just been disabled leaves usable only later in that loop
+	 * iteration.
+	 */
 	target_set usable; /* up and enabled */
 	target_set disabled;
 

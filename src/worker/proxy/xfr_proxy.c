@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/proxy/xfr_proxy.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -245,7 +246,7 @@ serve_transfer(struct xfr_thread *thread)
 {
 	const struct conf_tsig *key = &thread->job.query.client->tsig;
 	struct response refusal = {.sign = RESPONSE_SIGNED, .has_zone = true};
-	target_set untried = thread->job.targets, set;
+	target_set untried = thread->job.targets;
 	uint8_t wire[RESPONSE_LEN_MAX];
 	bool is_done = false;
 	size_t t, len;
@@ -256,13 +257,11 @@ serve_transfer(struct xfr_thread *thread)
 	thread->is_refused = false;
 	/* Failover is possible only until the first message has been queued for
 	 * the client. */
-	while (thread->hmac != NULL && untried != 0 && !is_done &&
+	while (thread->hmac != NULL && !targets_is_empty(untried) && !is_done &&
 	       thread->out.end == 0) {
-		set = targets_overlap(untried, thread->job.preferred)
-			  ? untried & thread->job.preferred
-			  : untried;
-		for (t = 0; (set >> t & 1) == 0; t++)
-			continue;
+		t = targets_first(untried & thread->job.preferred);
+		if (t == TARGET_NONE)
+			t = targets_first(untried);
 		targets_remove(&untried, t);
 		is_done = transfer_from(thread, t);
 	}
@@ -396,6 +395,7 @@ xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job)
 {
 	struct xfr_thread *thread = find_idle(proxy);
 
+	assert(targets_contain_all(job->targets, job->preferred));
 	if (thread == NULL) {
 		sock_close(job->fd);
 		return;

@@ -24,8 +24,8 @@ struct xfr_proxy_job {
 	struct request query; /* only the parsed fields are used */
 	struct addr from;
 	int fd; /* client connection; the proxy closes it */
-	target_set targets; /* set of eligible targets */
-	target_set preferred; /* subset to try first */
+	target_set targets; /* those that may supply the zone */
+	target_set preferred; /* a subset of targets, to be tried first */
 };
 
 /* Creates a proxy; the arguments must outlive it. Returns NULL with errno on
