@@ -38,7 +38,7 @@ enum {
 	CONTROL_REFUSED = 3 /* the command was not run, or has no result */
 };
 
-/* The transitions are listed at the top of this file. */
+/* A control connection's state. The top of this file lists the transitions. */
 enum peer_state {
 	PEER_UNUSED,
 	PEER_READ_REQUEST,
@@ -55,10 +55,10 @@ struct peer {
 	bool is_waiting; /* runs "wait", which may never end */
 	uint64_t until_us; /* deadline of the current state */
 	char request[CONTROL_REQUEST_SIZE];
-	size_t nread;
+	size_t nread; /* bytes of request received so far */
 	char *out; /* output buffer, owned by the peer */
-	size_t len;
-	size_t sent;
+	size_t len; /* bytes in out */
+	size_t sent; /* bytes of out written so far */
 	uint64_t wait_start_us; /* if is_waiting: when "wait" began */
 	uint64_t awaited_reload; /* in PEER_RELOADING: its number, from 1 */
 };
@@ -71,8 +71,12 @@ struct control {
 	struct peer peers[CONTROL_PEERS_MAX];
 };
 
-/* Creates the socket (mode 0660) and its directory. Call before dropping
- * privileges, with the PID file locked. Logs and returns false on failure. */
+/*
+ * Creates control_socket (ddns-mux.conf(5)) with mode 0660, and its directory.
+ * control must be zeroed. Call before dropping privileges, with the PID file
+ * locked. Logs and returns false on failure. If the setting is empty, or
+ * listening fails at the default path, returns true with control->fd set to -1.
+ */
 bool control_open(struct control *control, const struct conf *conf);
 /* Closes all descriptors and removes the socket file. */
 void control_close(struct control *control);
@@ -83,7 +87,8 @@ void control_prepare_poll(
 /* Accepts, reads and writes after poll(). Does not execute commands. */
 void control_handle_events(
     struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX]);
-/* Handles peer timeouts. Returns the next deadline (mono_us). */
+/* Ends the connections that have timed out. Returns when the parent's loop must
+ * run again (mono_us), or UINT64_MAX. */
 uint64_t control_tick(struct control *control);
 
 /* Returns whether the peer is root or the service user. Other peers have

@@ -19,8 +19,11 @@ struct service_options {
 	enum log_level min_level; /* from -v; log_level cannot lower it */
 };
 
-/* Runs the daemon and takes ownership of conf. conf->file must be absolute, for
- * reloads. Returns the exit status. */
+/*
+ * Runs the daemon and takes ownership of conf. conf->file must be absolute, for
+ * reloads. Returns the exit status (ddns-mux(8)): 0 after a shutdown, or 1
+ * after logging why the start has failed.
+ */
 int service_run(struct conf *conf, const struct service_options *options);
 
 #endif

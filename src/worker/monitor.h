@@ -34,7 +34,7 @@
 /* A poll or a check. */
 struct monitor_job {
 	bool is_busy;
-	struct zone_health *zone; /* NULL if it is not in the table */
+	struct zone_health *zone; /* NULL if the name is not in monitor.zones */
 	uint64_t start_us;
 	enum probe_kind step;
 	struct probe probe;
@@ -66,7 +66,8 @@ struct monitor {
 	/* Targets that get no requests from clients: the last request failed to
 	 * connect, or met silence. This precedes PROBE_DOWN. */
 	target_set unreachable;
-	target_set rejecting_key; /* in all of their zones */
+	/* Targets that reject our TSIG key in all of their zones. */
+	target_set rejecting_key;
 	struct zone_health_table zones;
 	size_t first_unreported; /* no earlier zone has news for the parent */
 	struct monitor_target *states; /* by target */
@@ -74,13 +75,14 @@ struct monitor {
 };
 
 /* Initializes the zeroed monitor of a worker; the arguments must outlive it.
- * Returns false if out of memory. */
+ * Returns false if out of memory. Call monitor_free() in either case. */
 bool monitor_init(struct monitor *monitor, const struct conf *conf,
     struct target *const *targets, struct sync *sync, size_t worker);
 /* Frees what monitor_init() allocated. */
 void monitor_free(struct monitor *monitor);
 
-/* Polls and checks these targets when due. Returns when to call it again. */
+/* Starts the polls and checks of these targets that are due, and declares
+ * silent targets down. Returns the next deadline (mono_us), or UINT64_MAX. */
 uint64_t monitor_run(
     struct monitor *monitor, target_set targets, uint64_t now_us);
 /* Processes the result of one of the monitor's jobs. */
@@ -90,18 +92,22 @@ void monitor_handle_result(struct monitor *monitor,
 /* Notes whether the result of any job shows the target to be reachable. */
 void monitor_note_result(
     struct monitor *monitor, size_t target, const struct target_result *result);
-/* Notes which targets confirmed an update (applied it or rejected its
- * prerequisites) and which failed. Its zone is adopted for checks only if one
- * confirmed, so that a client's wrong zone cannot affect a target's health. */
+/*
+ * Notes which targets have confirmed an update of the zone name (applied it or
+ * rejected its prerequisites), and schedules a check of those that have failed.
+ * An unknown zone is adopted for checks only if some target has confirmed, so
+ * that a client's wrong zone cannot affect a target's health.
+ */
 void monitor_note_update(struct monitor *monitor, const struct name *name,
     target_set confirmed, target_set failed);
 /* Schedules a poll and a round of checks of these targets, which may have
  * restarted. */
 void monitor_request_check(struct monitor *monitor, target_set targets);
-/* Discards the health of these targets. */
+/* Returns these targets to PROBE_CHECKING, and schedules a poll and a round of
+ * checks. */
 void monitor_reset(struct monitor *monitor, target_set targets);
-/* Passes frames with the changes of health to send(), until that returns false.
- * The next call continues. */
+/* Passes frames with the changes of health to send(), which returns false if it
+ * cannot take a frame. The next call passes the remaining changes. */
 void monitor_report(struct monitor *monitor,
     bool (*send)(void *arg, const struct stats_frame *frame), void *arg);
 

@@ -24,18 +24,21 @@ struct history_point {
 	uint64_t sum_us; /* sum of their latencies */
 };
 
-/* Must be zero-initialised. */
+/* The samples of one target, or of all clients. Must be zero-initialised. */
 struct history {
 	uint64_t sampled_s; /* time of the last sample */
 	uint64_t responses, sum_us; /* counter values at sampled_s */
 	struct history_point points[HISTORY_SPANS][HISTORY_POINTS]; /* rings */
 };
 
-/* Adds a sample. responses is the cumulative latency histogram of struct stats,
- * and now_s the monotonic time since it was zero. */
+/*
+ * Adds a sample. state is an enum target_state, and responses the cumulative
+ * latency histogram of a target or of all clients. now_s is the time since the
+ * daemon started, and must not decrease.
+ */
 void history_sample(struct history *history, uint64_t now_s, uint8_t state,
     const uint64_t responses[RESPONSES_COUNT]);
-/* Returns point i, from 0 (oldest) to HISTORY_POINTS - 1 (newest). */
+/* Returns point i of a span, from 0 (oldest) to HISTORY_POINTS - 1 (newest). */
 const struct history_point *history_point(
     const struct history *history, enum history_span span, unsigned i);
 

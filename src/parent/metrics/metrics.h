@@ -21,8 +21,7 @@ struct metrics_zone {
 	uint64_t pending, conflicts, repaired; /* numbers of names */
 	uint64_t missed_updates; /* since the last comparison */
 	uint64_t verified_s; /* Unix time when last found in sync, or 0 */
-	uint64_t
-	    pass_us; /* monotonic start of the last pass (worker/pass/pass.h) */
+	uint64_t pass_us; /* start of the last pass (mono_us), or 0 */
 	bool has_edit_right; /* see struct sync_status */
 	char reason[768]; /* printable ASCII */
 };
@@ -44,16 +43,18 @@ struct metrics_info {
 	size_t nzones;
 };
 
-/* Writes the output of "ddns-muxctl stats", omitting counters that are 0.
- * sum must have been allocated for conf. */
+/* Writes the output of "ddns-muxctl stats" (ddns-muxctl(8)), omitting the
+ * workers' counters that are 0. sum must have been allocated for conf. */
 void metrics_text(FILE *out, const struct conf *conf, const struct totals *sum,
     const struct metrics_info *info);
 
-/* Writes all counters as one JSON object. Arguments as for metrics_text(). */
+/* Writes all counters as one JSON object (RFC 8259). sum must have been
+ * allocated for conf. */
 void metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
     const struct metrics_info *info);
 
-/* Writes all Prometheus metric families. Arguments as for metrics_text(). */
+/* Writes all metric families in the Prometheus text exposition format. sum must
+ * have been allocated for conf. */
 void metrics_prometheus(FILE *out, const struct conf *conf,
     const struct totals *sum, const struct metrics_info *info);
 

@@ -30,11 +30,18 @@ bool totals_store_frame(struct totals *worker, const struct stats_frame *frame);
  * worker's totals. */
 void totals_retire(struct totals *base, struct totals *worker);
 
-/* Adds src to sum. Both must belong to the same configuration. */
+/*
+ * Adds src to sum. Both must belong to the same configuration. Of two clock
+ * offsets, the larger in magnitude is kept, and of two errors of a key, the
+ * later.
+ */
 void totals_add(struct totals *sum, const struct totals *src);
 
-/* Adds totals across a reload, matching targets and keys by name. Those absent
- * from to_conf are skipped. */
+/*
+ * Adds totals across a reload, matching targets and keys by name. Those absent
+ * from to_conf are skipped. A key's last error is dropped if its algorithm,
+ * secret or minimum MAC length has changed.
+ */
 void totals_merge(struct totals *to, const struct conf *to_conf,
     const struct totals *from, const struct conf *from_conf);
 

@@ -25,23 +25,25 @@ struct keys_row {
 	const char *cells[KEYS_COLUMNS];
 };
 
-/* The column headings. */
+/* The column headings of the table of keys. */
 extern const struct keys_row keys_heading;
 
-/* Returns whether the holder of any key has a wrong secret, algorithm or
+/* Returns whether the client of any key has a wrong secret, algorithm or
  * clock. */
 bool keys_have_fault(const struct keys *keys);
-/* Calls print() for each key. If there are more than eight, and unless is_full,
- * those that are not failing share a row. */
+/* Calls print() with a row for each key. If there are more than eight keys,
+ * those that are not failing are combined in one row, unless is_full. */
 void keys_print_rows(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row));
-/* Calls print() with the last error of each key that has such a fault. */
+/* Calls print() with the last error of each key whose client has a wrong
+ * secret, algorithm or clock. */
 void keys_print_faults(FILE *out, const struct keys *keys,
     void (*print)(FILE *out, const char *text));
-/* Calls print() with the last error of each other key with a row of its own. */
+/* Calls print() with the last error of each key that has a row of its own in
+ * keys_print_rows(), except for the keys that keys_print_faults() reports. */
 void keys_print_errors(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const char *text));
-/* Adds the member "keys" to an object. */
+/* Adds the array "keys", with an element for each key, to the open object. */
 void keys_print_json(struct json *json, const struct keys *keys);
 
 #endif

@@ -17,7 +17,7 @@
 /* The state of the service, ordered by severity. */
 enum daemon_state {
 	STATE_OK, /* all targets are up, all synced zones in sync */
-	STATE_CHECKING, /* no fault is known, but not all is verified yet */
+	STATE_CHECKING, /* no fault is known, but some results are missing */
 	STATE_DEGRADED, /* serving, but needs attention */
 	STATE_FAILING, /* some key cannot update some zone */
 	STATE_DOWN /* no key can update any zone */
@@ -44,7 +44,8 @@ struct status {
 	struct keys keys;
 };
 
-/* Returns the exit status of "ddns-muxctl status" for a state. */
+/* Returns the exit status of "ddns-muxctl status" for a state: 0, 1 or 2
+ * (ddns-muxctl(8)). */
 int status_exit_code(enum daemon_state state);
 /*
  * Fills status with the counters and the overall state. sum is from

@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Writes status_page: self-contained HTML without scripts.
+ * Writes status_page (ddns-mux.conf(5)) as one self-contained HTML file.
  * Ownership: the parent. Threads: one.
  * Errors: see parent/supervisor/out_file.h.
  */
@@ -21,10 +21,15 @@ struct status_page {
 
 /* Initialises page, which must be zeroed. */
 void status_page_init(struct status_page *page);
-/* Samples the history and writes the page every 10 s, on a target state change
- * and at shutdown. Call at least once a second. */
+/*
+ * If status_page is set, writes the page every 10 s, when a target changes its
+ * state, and at shutdown. Each write adds a sample to the histories, including
+ * those in supervisor->health. A write is skipped if memory runs out, and a
+ * file error is logged. Call in each iteration of the parent's loop.
+ */
 void status_page_tick(struct status_page *page, struct supervisor *supervisor);
-/* Prints the page. Requires supervisor->current. */
+/* Prints the status page as HTML. Requires supervisor->current. The caller
+ * checks out with ferror(). */
 void status_page_print(FILE *out, const struct status_page *page,
     const struct status *status, const struct supervisor *supervisor);
 

@@ -20,19 +20,22 @@ struct svg_window {
 /* Returns the value to plot for a point, or a negative value for no data. */
 typedef double svg_value(const struct history_point *point);
 
-svg_value svg_updates; /* updates per minute */
-svg_value svg_latency; /* mean latency in milliseconds */
+/* Returns a point's updates per minute, or -1 if it has no samples. */
+svg_value svg_updates;
+/* Returns a point's mean latency in ms, or -1 if it has no responses. */
+svg_value svg_latency;
 
 /* Prints a timeline of target states; taller bars are more severe. */
 void svg_state_timeline(
     FILE *out, const struct history *history, struct svg_window window);
-/* Prints the legend of the timeline, as a span element for each state. */
+/* Prints the legend for svg_state_timeline(), as a span element per state. */
 void svg_legend(FILE *out);
 /* Prints an automatically scaled chart with count lines. Line i has the CSS
  * class "c" followed by svg_colour(i). */
 void svg_line_chart(FILE *out, const struct history *const *lines, size_t count,
     struct svg_window window, svg_value *value);
-/* Returns 0 for the first line; the others cycle through 1 to 5. */
+/* Returns the number of the colour of a line in a chart. Line 0 has colour 0,
+ * and the other lines cycle through 1 to 5. */
 unsigned svg_colour(size_t line);
 
 #endif

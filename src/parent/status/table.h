@@ -2,7 +2,8 @@
 /*
  * The table of targets and their synced zones, and the reasons for their
  * states. "ddns-muxctl status" and the status page differ only in how they
- * print it. Threads: the parent's only thread.
+ * print it. All functions require supervisor->current.
+ * Threads: the parent's only thread.
  */
 #ifndef PARENT_STATUS_TABLE_H
 #define PARENT_STATUS_TABLE_H
@@ -19,22 +20,27 @@ struct table_row {
 	const char *name, *state, *conflicts, *verified;
 };
 
-/* The column headings. */
+/* The column headings of the table of targets. */
 extern const struct table_row table_heading;
 
-/* Calls print() for each target, followed by its zones. If there are more than
- * eight synced zones, and unless is_full, a target's zones share a row if they
- * are in sync, and another one if they are merely unverified. */
+/*
+ * Calls print() with a row for each target, followed by rows for its zones. If
+ * there are more than eight synced zones, a target's zones that need no
+ * attention are combined in one row per state, unless is_full.
+ */
 void table_print_rows(FILE *out, const struct supervisor *supervisor,
     bool is_full, void (*print)(FILE *out, const struct table_row *row));
 /* Calls print() for each target and zone whose state has a known cause. */
 void table_print_reasons(FILE *out, const struct supervisor *supervisor,
     void (*print)(FILE *out, const char *text));
-/* Calls print() with a sentence on each edit source, which says if its edits
- * are not being copied, and with one on the synced zones that have none. */
+/*
+ * Calls print() with a sentence on each edit source, which says whether its
+ * edits are being copied (doc/design/SYNC.md 2, rule 7). A last sentence counts
+ * the synced zones that have no source, if there are any.
+ */
 void table_print_edit_sources(FILE *out, const struct supervisor *supervisor,
     void (*print)(FILE *out, const char *text));
-/* Adds the members "targets" and "zones" to an object. */
+/* Adds the arrays "targets" and "zones" to the open object. */
 void table_print_json(struct json *json, const struct supervisor *supervisor);
 
 #endif

@@ -2,8 +2,8 @@
 /*
  * Which client key can update which zone now. This applies the updater's own
  * rules, route_can_confirm() and marker_classify(), to what the zone's worker
- * has reported about the targets. Earlier errors play no part. Threads: the
- * parent's only thread.
+ * has reported about the targets. Earlier errors play no part.
+ * Threads: the parent's only thread.
  */
 #ifndef PARENT_SUPERVISOR_AVAILABILITY_H
 #define PARENT_SUPERVISOR_AVAILABILITY_H
@@ -47,9 +47,10 @@ struct availability *availability_assess(const struct generation *generation);
  * order of the keys. blocked is valid only during that call. */
 void availability_list_blocked(const struct generation *generation,
     void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg);
-/* Returns whether no key can update any zone. */
+/* Returns whether some zone is blocked, and no key can update any zone. */
 bool availability_is_down(const struct availability *availability);
-/* Appends why a zone is blocked. */
+/* Appends to text why a zone is blocked, as in "ns1 is down, and there is no
+ * other name server". */
 void availability_add_cause(struct sbuf *text, const struct conf *conf,
     const struct blocked_zone *blocked);
 

@@ -34,13 +34,13 @@ struct child {
 	bool has_settings; /* the current struct live_settings was sent */
 	unsigned failures; /* consecutive failures, for backoff */
 	uint64_t started_us;
-	uint64_t last_seen_us;
-	uint64_t restart_us;
+	uint64_t last_seen_us; /* the watchdog's timeout starts here */
+	uint64_t restart_us; /* when to start it again, if it is not running */
 	unsigned nlines; /* log lines in the rate limit interval */
 	uint64_t lines_until_us; /* end of the rate limit interval */
 	unsigned nsuppressed; /* lines over the limits in that interval */
 	uint64_t log_empty_us; /* when its log's leaky bucket will be empty */
-	/* By target, as last reported. */
+	/* The health of each target, as the worker has last reported it. */
 	struct probe_health health[CONF_TARGETS_MAX];
 	struct zone_health_table zones; /* owned by the generation */
 	struct totals *totals; /* owned by the generation */
@@ -54,7 +54,8 @@ void child_init(struct child *child, size_t index);
 /* Creates the pipes and forks. Returns as fork(2) does, and logs a failure. In
  * the new process, *setup receives the worker's ends of the pipes. */
 pid_t child_fork(struct child *child, struct worker_setup *setup);
-/* Closes unrelated descriptors and runs the worker, in the new process. */
+/* Closes unrelated descriptors and runs the worker, in the new process. Exits
+ * with the status of worker_run(), or with 1 if stderr cannot be redirected. */
 _Noreturn void child_run(const struct worker_setup *setup);
 
 /* Makes the worker finish its in-flight requests and exit. */
@@ -63,11 +64,15 @@ void child_drain(struct child *child);
 void child_kill(struct child *child);
 /* Closes the pipes after the process has been reaped. */
 void child_close(struct child *child);
-/* Sets restart_us with exponential backoff, from 100 ms to 30 s. */
+/* Sets child->restart_us, and logs the delay. The delay doubles with each
+ * failure, from 100 ms to 30 s, and is reset once a worker has run for 60 s. */
 void child_schedule_restart(struct child *child);
 
-/* Returns when to poll the worker's log again, if it is paused for its volume,
- * or else UINT64_MAX. Call before child_prepare_poll(). */
+/*
+ * If the worker has logged so much that the parent has stopped reading its log,
+ * returns when reading resumes (mono_us). Otherwise returns UINT64_MAX. Call
+ * before child_prepare_poll().
+ */
 uint64_t child_log_due(const struct child *child);
 /* Returns whether the worker has reported so many changes of the targets'
  * states that it has exceeded the volume of its log. */
@@ -78,7 +83,8 @@ void child_prepare_poll(
 /* Reads the pipes that poll() reported, and closes them at EOF. */
 void child_handle_events(
     struct child *child, const struct pollfd pfd[CHILD_PFDS]);
-/* Reads pending frames and log lines without blocking. */
+/* Reads a bounded number of frames and log lines without blocking. If one is
+ * invalid, logs an error and kills the worker. */
 void child_read(struct child *child);
 /* Reads all that a worker has sent before it exited. */
 void child_read_remaining(struct child *child);

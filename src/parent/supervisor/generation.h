@@ -23,7 +23,7 @@
 
 #define GENERATIONS_MAX 4 /* one serves, one starts, the others drain */
 
-/* The transitions are listed at the top of this file. */
+/* A generation's state. The top of this file lists the transitions. */
 enum generation_state {
 	GENERATION_STARTING,
 	GENERATION_WAITING,
@@ -42,8 +42,8 @@ struct generation {
 	struct resolver resolver;
 	struct child *children; /* conf->workers entries */
 	struct sync_status *sync_status; /* shared with the workers */
-	struct metrics_zone
-	    *zones; /* each synced zone on each of its targets */
+	/* Each synced zone on each of its targets, grouped by zone. */
+	struct metrics_zone *zones;
 	size_t nzones;
 	struct relay_fds relays; /* sockets between the workers */
 	struct live_settings live_settings;
@@ -67,9 +67,11 @@ struct generation_env {
 	bool is_daemon;
 };
 
-/* Appends a new generation to env->list and opens its listeners, reusing those
+/*
+ * Appends a new generation to env->list and opens its listeners, reusing those
  * in old (may be NULL). Always takes ownership of conf. Logs and returns NULL
- * on failure. */
+ * on failure.
+ */
 struct generation *generation_new(struct generation_env *env, struct conf *conf,
     const struct listen_set *old);
 /* Frees generation and closes its listeners, except those in keep (may be
@@ -89,25 +91,34 @@ void generation_drain(struct generation *generation);
 /* Returns whether generation is draining and all its workers have been
  * reaped. */
 bool generation_has_exited(const struct generation *generation);
-/* Returns whether generation is draining and all its workers stopped
- * forwarding. */
+/* Returns whether generation is draining and all its workers have stopped
+ * forwarding updates. They need not have exited yet. */
 bool generation_is_quiescent(const struct generation *generation);
 
 /* Resolves host names, kills unresponsive workers and restarts exited ones.
  * Returns the next deadline (mono_us). */
 uint64_t generation_tick(struct generation *generation);
-/* Applies live to current and future workers, except for live->disabled, which
- * is specific to each generation. */
+/*
+ * Applies live to current and future workers, and sends them the targets'
+ * addresses. live->disabled and live->may_serve are ignored, because each
+ * generation has its own. If a pipe is full, generation_tick() retries.
+ */
 void generation_send_settings(
     struct generation *generation, const struct live_settings *live);
-/* Returns the running worker whose report on a target takes precedence: the one
- * with the worst state, or else the oldest. Returns NULL if none is running. */
+/*
+ * Returns the worker whose report on a target takes precedence: the report with
+ * the worst state, and among those the oldest. Returns NULL if no worker is
+ * running and ready.
+ */
 const struct child *generation_find_reporter(
     const struct generation *generation, size_t target);
 /* Refreshes generation->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *generation);
-/* Copies verified_s, repaired and missed_updates (struct metrics_zone) from
- * previous, for each target that kept its name and address. */
+/*
+ * Copies verified_s, repaired, missed_updates and the SOA serial (struct
+ * sync_status) from previous, for each zone that is still synced and each
+ * target that has kept its name and address.
+ */
 void generation_inherit_zones(
     struct generation *generation, struct generation *previous);
 /* Adds the counters of generation to sum, which is indexed according to

@@ -23,7 +23,7 @@
 #include "parent/metrics/history.h"
 #include "parent/supervisor/generation.h"
 
-/* Ordered by severity; see the top of this file. */
+/* A target's state, ordered by severity; see the top of this file. */
 enum target_state {
 	TARGET_CHECKING,
 	TARGET_UP,
@@ -45,9 +45,9 @@ struct target_health {
 	/* If is_in_sync: the start of the oldest of the zones' last passes
 	 * (worker/pass/pass.h), or UINT64_MAX if there is no synced zone. */
 	uint64_t synced_us;
-	struct probe_health report; /* the one that takes precedence */
+	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */
-	struct probe_result refusal; /* the first of those that have failed */
+	struct probe_result refusal; /* the check of the first refused zone */
 	/* The status page adds the samples. They are kept here so that they
 	 * follow the target across a reload. */
 	struct history history;
@@ -74,8 +74,11 @@ struct health {
  */
 void health_tick(
     struct health *health, struct generation *generation, bool must_read_zones);
-/* Returns whether the target was found up, in sync, and accepting updates of
- * all zones after since_us. */
+/*
+ * Returns whether the target is up, is in sync, and accepts updates of all
+ * zones, according to checks and passes that began at or after since_us
+ * (mono_us).
+ */
 bool health_is_ok(const struct target_health *target, uint64_t since_us);
 
 /* Returns whether a target in this state accepts updates. */
@@ -94,9 +97,11 @@ bool health_awaits_first_pass(
 /* Returns whether a target is refusing because of its TSIG key. */
 bool health_rejects_key(const struct target_health *target);
 
+/* Size of a buffer for health_reason(), including the NUL. */
 #define HEALTH_TEXT_MAX 1400
 
-/* Returns why the target is down, or refuses updates of some zone, or "". */
+/* Returns why the target is down or refuses updates of some zone, or else "".
+ * The result may point into text or into target. */
 const char *health_reason(
     const struct target_health *target, char text[HEALTH_TEXT_MAX]);
 

@@ -11,7 +11,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* Must be zero-initialised. */
+/* The state of a file between its writes. Must be zero-initialised. */
 struct out_file {
 	uint64_t due_us; /* time of the next write; set by the caller */
 	bool is_durable; /* fsync(2) before renaming; set by the caller */
@@ -20,8 +20,12 @@ struct out_file {
 
 /* Opens a temporary file next to path. Sets errno and returns NULL on error. */
 FILE *out_file_begin(const char *path);
-/* Closes out, the result of out_file_begin(path), and renames it to path. If
- * out is NULL, logs errno. setting names the file in log messages. */
+/*
+ * Closes out, the result of out_file_begin(path), and renames its file to path.
+ * If out is NULL, errno must still be that of out_file_begin(). Sets
+ * file->error to 0 or an errno value, and logs any change of that value.
+ * setting names the file in log messages.
+ */
 void out_file_end(
     struct out_file *file, const char *setting, const char *path, FILE *out);
 

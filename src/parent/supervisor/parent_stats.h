@@ -12,8 +12,11 @@
 #include "parent/supervisor/availability.h"
 #include "parent/supervisor/supervisor.h"
 
-/* Returns the totals, which the caller frees with totals_free(). Returns NULL
- * if out of memory or if there is no current generation. */
+/*
+ * Returns the sums of the counters of all past and present workers, which the
+ * caller frees with totals_free(). Returns NULL if there is no current
+ * generation, or after logging if out of memory.
+ */
 struct totals *parent_stats_collect(const struct supervisor *supervisor);
 /*
  * Rereads the states of the synced zones, and returns the values that the
@@ -28,9 +31,14 @@ struct metrics_info parent_stats_info(const struct supervisor *supervisor,
 void parent_stats_inherit(
     struct supervisor *supervisor, const struct generation *generation);
 
-/* Logs the totals. */
+/* Logs the sums of all workers' counters at level notice, unless
+ * parent_stats_collect() fails. */
 void parent_stats_log(const struct supervisor *supervisor);
-/* Writes stats_file, if configured. */
+/*
+ * Writes the Prometheus metrics to stats_file (ddns-mux.conf(5)), if that is
+ * set. Keeps the previous file if out of memory, or after a file error, which
+ * is logged.
+ */
 void parent_stats_write_file(struct supervisor *supervisor);
 /* Writes stats_file when it is due. Returns the next deadline (mono_us). */
 uint64_t parent_stats_tick(struct supervisor *supervisor);

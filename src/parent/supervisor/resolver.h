@@ -20,20 +20,20 @@
 enum resolver_need {
 	RESOLVER_NOTHING,
 	RESOLVER_REFRESH, /* repeat the lookup: the name may have moved */
-	RESOLVER_NEXT_ADDR /* likewise, and try the name's next address */
+	RESOLVER_NEXT_ADDR /* repeat the lookup, and try the next address */
 };
 
 /* The lookups of one target. */
 struct resolver_target {
 	pid_t pid; /* of the running lookup, or 0 */
-	int fd; /* its pipe */
+	int fd; /* the pipe from the running lookup */
 	enum resolver_need need; /* set by health_tick() */
 	bool has_result; /* a lookup has ended, with or without success */
 	uint64_t next_us; /* earliest next lookup (mono_us) */
 	char error[RESOLVER_ERROR_SIZE]; /* of the last lookup, or "" */
 };
 
-/* The arrays are indexed like conf->targets. */
+/* The addresses and lookups of all targets, indexed like conf->targets. */
 struct resolver {
 	const struct conf *conf;
 	struct addr addrs[CONF_TARGETS_MAX]; /* AF_UNSPEC: none */
@@ -54,8 +54,11 @@ void resolver_inherit(
 /* Kills the running lookups. */
 void resolver_close(struct resolver *resolver);
 
-/* Collects results, and starts the lookups that are due. Returns whether an
- * address has changed. */
+/*
+ * Collects results, and starts the lookups that are due (ddns-mux(8), "Host
+ * names"). Returns whether an address has changed. A failed lookup sets the
+ * target's error, which is logged if it has changed.
+ */
 bool resolver_tick(struct resolver *resolver);
 /* Returns whether each name has been looked up once, or ready_us has passed. */
 bool resolver_is_ready(const struct resolver *resolver);

@@ -27,9 +27,14 @@ struct shared {
 	struct stamp_cache *stamp_cache;
 };
 
-/* Maps the tables. */
+/*
+ * Maps the tables that persist across reloads, and generates their hash keys.
+ * They are never unmapped. Logs and returns false if there is no memory, or no
+ * source of random numbers.
+ */
 bool shared_open(struct shared *shared, const struct conf *conf);
-/* Maps a zeroed array with one entry for each synced zone and target. */
+/* Maps a zeroed array with one entry for each synced zone and target. The index
+ * is zone * conf->ntargets + target. Logs and returns NULL on failure. */
 struct sync_status *shared_status_new(const struct conf *conf);
 /* Unmaps status (may be NULL). conf must be the one it was created with. */
 void shared_status_free(struct sync_status *status, const struct conf *conf);

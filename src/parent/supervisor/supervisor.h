@@ -65,15 +65,22 @@ void supervisor_advance(struct supervisor *supervisor, bool must_read_zones);
 /* Runs a requested reload, restarts workers and frees exited generations.
  * Returns the next deadline (mono_us). */
 uint64_t supervisor_tick(struct supervisor *supervisor);
-/* Reaps exited workers and schedules their restart. Call on SIGCHLD. */
+/*
+ * Reaps exited workers and schedules their restart. Call on SIGCHLD. If a
+ * worker exits while its generation is starting, the reload or the daemon's
+ * start fails instead.
+ */
 void supervisor_reap(struct supervisor *supervisor);
-/* Enters the final state why and drains all workers. Ignores later calls. */
+/* Enters the final state why, which is SUPERVISOR_STOPPING or
+ * SUPERVISOR_FAILED, and drains all workers. Ignores later calls. */
 void supervisor_stop(struct supervisor *supervisor, enum supervisor_state why);
 
-/* Fills up to SUPERVISOR_PFDS_MAX entries and returns their number. */
+/* Fills pfd with the pipes from all workers. Returns the number of entries,
+ * which is at most SUPERVISOR_PFDS_MAX. */
 size_t supervisor_prepare_poll(
     struct supervisor *supervisor, struct pollfd *pfd);
-/* Reads worker output after poll() on the entries prepared above. */
+/* Reads the workers' output after poll(). pfd must have been filled by
+ * supervisor_prepare_poll(), and no generation added or freed since. */
 void supervisor_handle_events(
     struct supervisor *supervisor, const struct pollfd *pfd);
 
@@ -82,9 +89,10 @@ void supervisor_send_settings(struct supervisor *supervisor);
 /* Sets the log level of all processes, until a reload changes log_level. */
 void supervisor_set_log_level(
     struct supervisor *supervisor, enum log_level level);
-/* Disables or enables forwarding to a target. Requires supervisor->current.
- * Returns 0, or an errno value if the change could not be saved in
- * state_dir. */
+/*
+ * Disables or enables forwarding to a target. Requires supervisor->current.
+ * Returns 0, or an errno value if the change could not be saved in state_dir.
+ */
 int supervisor_set_disabled(
     struct supervisor *supervisor, const char *name, bool is_disabled);
 

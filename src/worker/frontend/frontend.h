@@ -32,9 +32,11 @@ struct frontend {
 	char audit_scratch[RDATA_TEXT_MAX]; /* see lib/request/audit.h */
 };
 
-/* Initializes a zeroed frontend; conf and shared must outlive it. Returns false
+/*
+ * Initializes a zeroed frontend; conf and shared must outlive it. Returns false
  * and sets errno on failure. Call frontend_free() in either case. shared is the
- * replay cache, and replay_sets its size: see replay.h. */
+ * replay cache, and replay_sets its size: see replay.h.
+ */
 bool frontend_init(struct frontend *frontend, const struct conf *conf,
     size_t replay_sets, struct replay_shared *shared);
 /* Closes the client connections and frees what frontend_init() allocated. */
@@ -53,7 +55,8 @@ enum udp_result {
 /* Receives a datagram from the listener fd into the spare slot (slot.h),
  * without blocking. */
 enum udp_result frontend_receive_udp(struct frontend *frontend, int fd);
-/* Sends a UDP response. Errors are only counted, because clients retry. */
+/* Sends a UDP response of len octets from the address that the request was sent
+ * to (RFC 2181 4.1). Errors are only counted, because clients retry. */
 void frontend_send_udp(struct frontend *frontend,
     const struct request_origin *to, const uint8_t *wire, size_t len);
 

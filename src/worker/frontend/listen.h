@@ -37,18 +37,24 @@ struct listen_fds {
 	} fds[LISTENERS_MAX * CONF_WORKERS_MAX];
 };
 
-/* Fills set with the configured listeners. Reuses matching sockets of old,
+/*
+ * Fills set with the configured listeners. Reuses matching sockets of old,
  * which may be NULL, so that their queued datagrams survive. On failure, logs
- * the cause, closes the new sockets and returns false. */
+ * the cause, closes the new sockets and returns false.
+ */
 bool listen_open(const struct conf *conf, const struct listen_set *old,
     struct listen_set *set);
 /* Closes the sockets of set that are not also in keep, which may be NULL. */
 void listen_close(struct listen_set *set, const struct listen_set *keep);
-/* Stores the sockets of listener that worker index reads, and returns their
- * number. Every socket has a reader, even if the worker count has changed. */
+/*
+ * Stores in fds the sockets of listener that the worker with this index reads,
+ * and returns their number. Every socket has a reader, even if the number of
+ * workers has changed since it was bound.
+ */
 size_t listen_worker_fds(const struct listener *listener, size_t index,
     size_t workers, int fds[CONF_WORKERS_MAX]);
-/* Stores in own the sockets of all listeners that worker index reads. */
+/* Stores in own the sockets of all listeners that the worker with this index
+ * reads. */
 void listen_all_worker_fds(const struct listen_set *set, size_t index,
     size_t workers, struct listen_fds *own);
 /* Resets a worker's sockets before it is forked, in case a compromised

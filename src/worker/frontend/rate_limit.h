@@ -20,7 +20,8 @@ struct rate_limit_bucket {
 	unsigned used; /* responses in the second that began at since_us */
 };
 
-/* To initialize, zero the buckets and fill secret with random bytes. */
+/* The recent responses to all sources (rate_limit in ddns-mux.conf(5)). To
+ * initialize, zero the buckets and fill secret with random bytes. */
 struct rate_limit {
 	uint64_t secret[2]; /* SipHash key; prevents chosen collisions */
 	struct rate_limit_bucket buckets[RATE_LIMIT_BUCKETS];

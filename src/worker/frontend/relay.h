@@ -21,7 +21,8 @@
 #include "worker/frontend/frontend.h"
 #include "worker/update/updater.h"
 
-/* Worker i reads fds[i][0]; the other workers write to fds[i][1]. */
+/* The socket pairs between the workers. Worker i reads fds[i][0], and the other
+ * workers write to fds[i][1]. */
 struct relay_fds {
 	int fds[CONF_WORKERS_MAX][2];
 	size_t count;
@@ -62,7 +63,8 @@ void relay_close(struct relay_fds *fds);
 /* The bytes of a batch that updates may use. A key's share (lib/base/share.h)
  * holds one maximum-size message, or a few hundred short ones. */
 #define RELAY_UPDATES_SIZE (2 * (sizeof(struct relay_msg) + DNS_MSG_MAX))
-/* The rest is for results, which must not be dropped. */
+/* The bytes of a batch. Those beyond RELAY_UPDATES_SIZE are for results, which
+ * must not be dropped. */
 #define RELAY_BATCH_SIZE (RELAY_UPDATES_SIZE + 8192)
 /* Keys whose indices are equal modulo this number have a common share. */
 #define RELAY_SHARES 64
@@ -73,8 +75,8 @@ struct relay_batch {
 	uint8_t data[RELAY_BATCH_SIZE];
 };
 
-/* Begins each packet; the rest of the packet is a fragment of a batch.
- * Fragments from different senders may be interleaved. */
+/* The header of a packet between workers. The rest of the packet is a fragment
+ * of a batch. Fragments from different senders may be interleaved. */
 struct relay_fragment {
 	uint32_t offset; /* of the fragment in its batch, in bytes */
 	uint16_t from; /* index of the sending worker */
@@ -102,30 +104,43 @@ struct relay {
 	struct relay_peer peers[]; /* by worker */
 };
 
-/* Allocates worker self's endpoint; free() it. NULL if out of memory. */
+/* Allocates the endpoint of the worker with the index self; fds must outlive
+ * it. The caller frees it with free(). Returns NULL if out of memory. */
 struct relay *relay_new(const struct relay_fds *fds, size_t self);
-/* Queues msg and msg->len bytes of wire for a worker. Returns false if the
- * buffer, or the key's share of it, and that worker's socket are full. */
+/*
+ * Queues msg and msg->len bytes of wire for a worker. wire may be NULL if that
+ * length is 0. Returns false if the batch, or the key's share of it, is full
+ * and cannot be sent now.
+ */
 bool relay_send(struct relay *relay, size_t to, const struct relay_msg *msg,
     const uint8_t *wire);
 /* Sends the queued messages. Returns false if some remain queued. */
 bool relay_flush(struct relay *relay);
 /* Receives a batch for relay_next(). Returns false if none is complete. */
 bool relay_receive(struct relay *relay);
-/* Reads the batch's next message; *wire points to its payload until the next
- * relay_receive(). Returns false at the end or on an invalid header. */
+/*
+ * Reads the next message of the batch from a successful relay_receive(). *wire
+ * points to the payload until the next relay_receive(). Returns false at the
+ * end of the batch, or on an invalid header.
+ */
 bool relay_next(
     struct relay *relay, struct relay_msg *msg, const uint8_t **wire);
 
-/* Relays an accepted update to worker shard, or fails it and releases slot. */
+/*
+ * Relays an accepted update, with its client's deadline (mono_us), to the
+ * worker with the index shard. If the update cannot be queued, counts
+ * STAT_RELAY_FAILED, fails it with SERVFAIL, and releases slot.
+ */
 void relay_forward_update(
     struct relay *relay, struct slot *slot, size_t shard, uint64_t deadline_us);
 /* Handles incoming updates and results if is_readable, then fails the relayed
  * updates that have timed out. */
 void relay_process(struct relay *relay, bool is_readable);
-/* Sends the result of an update to the worker that received it. */
+/* Queues the result of a relayed update for the worker that received it. If
+ * there is no space, counts STAT_RELAY_FAILED, and that worker times out. */
 void relay_send_result(struct relay *relay, struct slot *slot);
-/* Fails the relayed updates whose result was due by until_us. */
+/* Fails with SERVFAIL the relayed updates whose result was due by until_us
+ * (mono_us), and releases their slots. */
 void relay_expire(struct relay *relay, uint64_t until_us);
 
 #endif

@@ -33,7 +33,9 @@
 #include "lib/request/request.h"
 
 #define REPLAY_WAYS 8 /* entries of a set */
+/* Keys whose names have equal hashes modulo this number share a watermark. */
 #define REPLAY_WATERMARKS 4096
+/* An update signed within this time of now is exempt from the watermark. */
 #define REPLAY_FRESH_S 2
 /* How long an update that failed silently may be resent, as by nsupdate. Kept
  * short because an eavesdropper could spoof the source. */
@@ -85,20 +87,26 @@ enum replay_result {
 /* Returns the size in bytes of a shared table with nsets sets. */
 size_t replay_shared_size(size_t nsets);
 
-/* Initializes replay. local must hold nsets * REPLAY_WAYS zeroed entries. */
+/* Initializes replay. nsets must be a power of two, and local must hold
+ * nsets * REPLAY_WAYS zeroed entries. Both tables must outlive replay. */
 void replay_init(struct replay *replay, size_t nsets,
     struct replay_entry *local, struct replay_shared *shared);
 
-/* Looks up an authenticated update, and records it if it is new. With
- * REPLAY_RESEND, *entry points to the cached result. */
+/*
+ * Looks up an authenticated update by its MAC, and records it if it is new
+ * (ddns-mux(8), "Replay protection"). now_s is the Unix time. With
+ * REPLAY_RESEND, *entry points to the cached result.
+ */
 enum replay_result replay_check(struct replay *replay,
     const struct request *req, const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry);
 
-/* Caches the RCODE and signing time of the response to a REPLAY_NEW update. */
+/* Caches the RCODE and signing time of the response to a REPLAY_NEW update.
+ * Does nothing if the update's entry has been evicted. */
 void replay_store_response(struct replay *replay, const struct request *req,
     enum rcode rcode, uint64_t now_s);
-/* Records that a REPLAY_NEW update failed silently, and may be retried. */
+/* Records that a REPLAY_NEW update has failed silently, and may be resent for
+ * REPLAY_RETRY_S. Does nothing if the update's entry has been evicted. */
 void replay_store_no_response(
     struct replay *replay, const struct request *req, uint64_t now_s);
 

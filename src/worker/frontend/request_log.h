@@ -13,25 +13,34 @@
  * cause. */
 void request_log_cause(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req);
-/* Logs why the update in a slot has failed, and how many such lines of its key
- * were suppressed before. */
+/*
+ * Logs a warning that says why the update in a slot has failed. nsuppressed is
+ * the number of its key's failures that were not logged since the last warning.
+ */
 void request_log_problem(const struct conf *conf, const struct slot *slot,
     const struct problem *problem, unsigned nsuppressed);
 
 /* Returns whether the log level or an anomaly requires request_log_update(). */
 bool request_log_is_needed(const struct slot *slot);
-/* Logs a finished update at level info. Counts anomalies (RCODE mismatch,
+/*
+ * Logs a finished update at level info. Counts anomalies (RCODE mismatch,
  * partly applied, applied despite SERVFAIL), which can raise the level to
- * warning. */
+ * warning.
+ */
 void request_log_update(struct frontend *frontend, const struct slot *slot);
-/* If audit_log is set, reserves space in the log for an update's lines. Returns
+/*
+ * If audit_log is set, reserves space in the log for an update's lines. Returns
  * STAT_NO_CAUSE, or why the update must not be forwarded: STAT_AUDIT_BACKLOG,
- * or STAT_AUDIT_TOO_LARGE if they can never fit. */
+ * or STAT_AUDIT_TOO_LARGE if the lines can never fit.
+ */
 enum counter request_log_reserve_audit(
     struct frontend *frontend, struct slot *slot);
-/* Logs each record of a decided update's update section in that space, if it
- * has any, with the results that the targets have returned so far. Call
- * once. */
+/*
+ * Logs each record of a decided update's update section, with the results that
+ * the targets have returned so far (ddns-mux(8), "Audit log"). Uses and
+ * releases the space from request_log_reserve_audit(), so call it only once.
+ * Does nothing if no space was reserved.
+ */
 void request_log_audit(struct frontend *frontend, const struct slot *slot);
 
 #endif

@@ -61,7 +61,7 @@ struct request_origin {
 #define SLOT_QUERIES_MAX 1024
 #endif
 
-/* The transitions are listed at the top of this file. */
+/* A slot's state. The top of this file lists the transitions. */
 enum slot_state {
 	SLOT_UNUSED,
 	SLOT_SPARE, /* receives the next request */
@@ -112,16 +112,21 @@ void slot_free(struct slots *slots);
  * are several keys, each has a share of the update slots (lib/base/share.h). */
 bool slot_is_available(
     const struct slots *slots, const struct conf *conf, uint32_t key);
-/* Returns whether an authenticated query can be accepted. Half of the query
- * slots are reserved for signed queries, and several keys share them in the
- * same way. */
+/*
+ * Returns whether a slot is available for a query that has passed
+ * verify_message(). Half of the query slots are reserved for signed queries. If
+ * there are several keys, each has a share (lib/base/share.h).
+ */
 bool slot_is_available_for_query(const struct slots *slots,
     const struct conf *conf, const struct request *req);
-/* Stores a message in slot; wire may be slot->data. slot->origin must already
- * be set. */
+/* Stores a message of at most DNS_MSG_MAX octets in slot; wire may be
+ * slot->data. slot->origin must already be set. */
 void slot_store(struct slot *slot, const uint8_t *wire, size_t len);
-/* Moves the spare slot to state, and makes an unused slot, which must exist,
- * the new spare. key is the request's client key, or 0 if it is unsigned. */
+/*
+ * Moves the spare slot to state, and makes an unused slot, which must exist,
+ * the new spare. key is an index into conf->clients. For an unsigned query,
+ * which counts against no key, any valid index will do.
+ */
 void slot_claim_spare(struct slots *slots, enum slot_state state, uint32_t key);
 /* Moves slot to the list of another state. SLOT_UNUSED releases it. */
 void slot_set_state(struct slots *slots, struct slot *slot, enum slot_state to);

@@ -19,7 +19,7 @@
 #include "lib/target/target.h"
 #include "worker/frontend/slot.h"
 
-/* A part of a report. */
+/* One block of counters in a worker's report to the parent. */
 struct report_block {
 	enum frame_block type;
 	size_t index; /* the target; for BLOCK_WORKER, which half (0 or 1) */
@@ -58,31 +58,38 @@ struct worker_stats {
 	uint64_t early_us; /* earliest next report caused by a request */
 };
 
-/* Initializes zeroed statistics; the arguments must outlive it. Returns false
- * if out of memory. */
+/*
+ * Initializes stats, which must be zeroed; the arguments must outlive it. fd is
+ * the pipe to the parent. Returns false if out of memory. Call
+ * worker_stats_free() in either case.
+ */
 bool worker_stats_init(struct worker_stats *stats, const struct conf *conf,
     struct target *const *targets, const uint64_t *now_us, int fd);
 /* Frees what worker_stats_init() allocated. */
 void worker_stats_free(struct worker_stats *stats);
 
-/* Increments a counter, and logs its counters_message(), if any (rate-limited).
- */
+/* Increments the counter of a cause. If the cause has a counters_message(),
+ * logs that with the client and its request, within a rate limit. */
 void worker_stats_count(struct worker_stats *stats, enum counter cause,
     const struct addr *from, const struct request *req);
-/* Counts a failed update whose TSIG is valid. Logs it, and reports it to the
+/*
+ * Counts a failed update whose TSIG is valid. Logs it, and reports it to the
  * parent, within the rate limit of its key. The caller sets problem->cause, and
- * problem->targets and problem->rcode if they apply, and zeroes the rest. */
+ * problem->targets and problem->rcode if they apply, and zeroes the rest.
+ */
 void worker_stats_count_problem(struct worker_stats *stats,
     const struct slot *slot, struct problem *problem);
 /* Counts an update that has been accepted for forwarding. */
 void worker_stats_count_accepted(
     struct worker_stats *stats, const struct slot *slot);
-/* Counts an update of a plain zone that these targets have missed. */
+/* Counts an update outside sync_zones that these targets have missed. */
 void worker_stats_count_missed(
     struct worker_stats *stats, const struct name *zone, target_set targets);
-/* Counts a completed request for the worker and its key, and logs a rejection.
+/*
+ * Counts a completed request for the worker and its key, and logs a rejection.
  * cause is STAT_NO_CAUSE or the reason for rejection; sent is the response, or
- * NULL if there was none. */
+ * NULL if there was none.
+ */
 void worker_stats_request_done(struct worker_stats *stats,
     const struct slot *slot, enum counter cause, const struct response *sent);
 
@@ -92,7 +99,11 @@ bool worker_stats_write(
 /* Sends a problem to the parent, or drops it if the pipe is full. stats is a
  * struct worker_stats. Any thread may call this. */
 void worker_stats_send_problem(void *stats, const struct problem *problem);
-/* Sends as much of the report as fits. Returns true if it is complete. */
+/*
+ * Sends as many counters to the parent as fit into the pipe, and sets
+ * stats->due_us. Returns false if the report is incomplete; the next call then
+ * resumes it.
+ */
 bool worker_stats_report(struct worker_stats *stats);
 /* Makes the next worker_stats_report() start from the first block. */
 void worker_stats_restart(struct worker_stats *stats);

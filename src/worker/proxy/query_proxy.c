@@ -160,8 +160,7 @@ query_proxy_handle_result(struct query_proxy *proxy, struct slot *slot,
 		try_next_target(proxy, slot);
 }
 
-/* Sends the last authenticated response, or else an error, and frees the slot.
- */
+/* Sends the last authenticated response, or an error, and frees the slot. */
 static void
 finish_query(struct query_proxy *proxy, struct slot *slot)
 {

@@ -44,15 +44,19 @@ struct query_proxy {
 	uint64_t backoff_until_us[CONF_TARGETS_MAX];
 };
 
-/* Accepts the authenticated query in the spare slot (worker/frontend/slot.h),
- * or fails it if too many queries are in flight or rate_limit is exceeded. */
+/*
+ * Accepts the query in the spare slot (worker/frontend/slot.h), which has
+ * passed verify_message(). Fails it with respond_fail() if too many queries are
+ * in flight. Drops an unsigned query over UDP if its source exceeds rate_limit
+ * (ddns-mux.conf(5)).
+ */
 void query_proxy_submit(struct query_proxy *proxy, struct slot *slot);
 /* Handles a target's result for slot: responds, or tries the next target. */
 void query_proxy_handle_result(struct query_proxy *proxy, struct slot *slot,
     const struct target_result *result);
 /* Starts waiting queries, and fails over from targets that are too slow. */
 void query_proxy_tick(struct query_proxy *proxy);
-/* Returns when query_proxy_tick() is next due, or UINT64_MAX. */
+/* Returns when query_proxy_tick() is next due (mono_us), or UINT64_MAX. */
 uint64_t query_proxy_due_us(const struct slots *slots);
 
 #endif

@@ -22,13 +22,21 @@ struct xfr_out {
 	uint8_t data[DNS_MSG_MAX];
 };
 
-/* Starts a transfer. query and hmac must outlive it. */
+/* Starts the response to a signed AXFR or IXFR query. hmac is the context of
+ * the client's key. query and hmac must outlive the transfer. */
 void xfr_out_init(
     struct xfr_out *transfer, const struct request *query, struct hmac *hmac);
-/* Appends a record. Returns false if it does not fit the current message. */
+/*
+ * Appends a record to the answer section of the current message (RFC 5936 2.2).
+ * Returns false, and appends nothing, if the record does not fit. The caller
+ * can try again after xfr_out_end().
+ */
 bool xfr_out_add(struct xfr_out *transfer, const struct rr *rr);
-/* Finishes and signs the message in transfer->data, which stays valid until the
- * next xfr_out_add(). Returns its length, or 0 if signing fails. */
+/*
+ * Finishes the message in transfer->data, and signs it with the Unix time now_s
+ * (RFC 8945 5.3.1). The message stays valid until the next xfr_out_add().
+ * Returns its length in octets, or 0 if signing fails.
+ */
 size_t xfr_out_end(struct xfr_out *transfer, uint64_t now_s);
 
 #endif

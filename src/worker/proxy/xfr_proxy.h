@@ -39,9 +39,12 @@ void xfr_proxy_stop(struct xfr_proxy *proxy);
 /* Frees a stopped proxy, which may be NULL. */
 void xfr_proxy_free(struct xfr_proxy *proxy);
 
-/* Returns whether a transfer can start. If there are several keys, each may
- * occupy at most half of the threads. Likewise, a proper subset of the targets
- * may occupy at most half, so that a stalled target cannot block the others. */
+/*
+ * Returns whether a thread is available for a transfer from one of these
+ * targets. If there are several keys, each may occupy at most half of the
+ * threads. The same limit applies to a proper subset of the targets, so that a
+ * stalled target cannot block the others.
+ */
 bool xfr_proxy_has_capacity(
     struct xfr_proxy *proxy, const struct conf_client *key, target_set targets);
 /* Copies job to an idle thread, or closes job->fd if there is none. */
