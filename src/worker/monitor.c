@@ -351,6 +351,13 @@ detect_silence(struct monitor *monitor, size_t t, uint64_t now_us)
 	struct monitor_job *job = &monitor->jobs[FIRST_POLL + t];
 	struct monitor_target *monitored = &monitor->states[t];
 
+	/*
+	 * Our secret is wrong, so the target has answered a poll over UDP with
+	 * an unsigned error. That datagram could be forged, so the poll has no
+	 * result until it times out. If that time counted as silence, we would
+	 * report an outage instead of the wrong secret.
+	 * Test: test_wrong_secret_over_udp_is_not_an_outage.
+	 */
 	if (target_last_invalid_us(monitor->targets[t]) >
 	    monitored->unanswered_us)
 		monitored->unanswered_us = UINT64_MAX;
@@ -376,6 +383,13 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
 	struct monitor_target *monitored = &monitor->states[t];
 
 	if (!query->has_response) {
+		/*
+		 * PowerDNS handles the requests of a connection one at a time.
+		 * A poll that was sent behind slow updates can thus time out
+		 * while the target responds to those. If every timeout counted,
+		 * we would stop using a target that is merely busy.
+		 * Test: test_poll_that_times_out_behind_updates_is_ignored.
+		 */
 		if (result->is_unreachable)
 			set_health(monitor, t, PROBE_DOWN, job);
 		return;

@@ -424,7 +424,11 @@ generation_tick(struct generation *generation)
 	    resolver_tick(&generation->resolver))
 		generation_send_settings(
 		    generation, &generation->live_settings);
-	/* No event follows the end of the wait for the addresses. */
+	/*
+	 * The workers were ready first, and the wait for the addresses has only
+	 * just ended, after supervisor_advance() has run. No event reports
+	 * that, so the parent would sleep with a generation that could serve.
+	 */
 	if (generation->state == GENERATION_STARTING &&
 	    generation_is_ready(generation))
 		return now;

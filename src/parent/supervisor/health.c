@@ -169,7 +169,12 @@ export_state(uint64_t gauge[TGAUGE_COUNT], const struct target_health *target)
 	gauge[TGAUGE_DISABLED] = state == TARGET_DISABLED;
 }
 
-/* A refusal may come from another server that has taken over the address. */
+/*
+ * A target that refuses updates needs a lookup too. Its container may have
+ * moved, and another name server may have taken over the old address. That
+ * server responds, so the target would never be down, and we would keep the old
+ * address.
+ */
 static enum resolver_need
 resolver_need_of(enum target_state state)
 {
