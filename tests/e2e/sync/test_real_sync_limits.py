@@ -55,7 +55,7 @@ def test_marker_that_was_refused_is_not_stuck(rig):
     daemon.wait_problem(server, "update refused")
     server.pdnsutil(*allow, "mux")
     rig.verify(daemon)
-    assert not daemon.log.find("stuck")
+    assert not daemon.log.find("does not change when it is updated")
 
 
 @pytest.mark.parametrize("kind", ["bind", "knot"])
