@@ -137,6 +137,8 @@ test_repeated_misses_let_a_slow_transfer_finish(void **state)
 	triggers.missed_us = s.pass_us + HOUR;
 	assert_true(schedule_must_yield(
 	    &slow, 0, schedule_next(&s, &triggers, START).priority));
+	schedule_begin_pass(&s, &triggers, PASS_MISSED, triggers.missed_us + 1);
+	assert_int_equal(s.nrepeats, 0);
 }
 
 static void
@@ -208,6 +210,43 @@ test_pause_follows_the_transfer_time(void **state)
 	assert_int_equal(s.pause_us, 100 * SECOND);
 }
 
+static void
+test_omitted_pass_serves_no_request(void **state)
+{
+	const struct schedule_triggers triggers = {.requested_us = START + 1};
+	struct schedule s = {.compared_us = START};
+
+	(void)state;
+	schedule_omit_pass(&s, START + 2);
+	assert_int_equal(
+	    schedule_next(&s, &triggers, START + 3).reason, PASS_REQUESTED);
+}
+
+static void
+test_request_ends_the_backoff(void **state)
+{
+	const struct schedule_triggers triggers = {.requested_us = START};
+	struct schedule s = {.retries = 20, .backoff_us = 8 * SECOND};
+
+	(void)state;
+	schedule_begin_pass(&s, &triggers, PASS_REQUESTED, START);
+	assert_true(retry_delay_us(&s, false) < SECOND);
+}
+
+static void
+test_abandoned_transfer_is_repeated_last(void **state)
+{
+	const struct schedule_result result = {
+	    .was_overdue = true, .was_abandoned = true};
+	const struct schedule_triggers triggers = {0};
+	struct schedule s = {.pass_us = START, .compared_us = START};
+
+	(void)state;
+	schedule_end_pass(&s, &result, START);
+	assert_int_equal(
+	    schedule_next(&s, &triggers, START).reason, PASS_RETRY);
+}
+
 int
 main(void)
 {
@@ -219,6 +258,9 @@ main(void)
 	    cmocka_unit_test(test_lower_serial_is_reported),
 	    cmocka_unit_test(test_retries_back_off_until_there_is_progress),
 	    cmocka_unit_test(test_pause_follows_the_transfer_time),
+	    cmocka_unit_test(test_omitted_pass_serves_no_request),
+	    cmocka_unit_test(test_request_ends_the_backoff),
+	    cmocka_unit_test(test_abandoned_transfer_is_repeated_last),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

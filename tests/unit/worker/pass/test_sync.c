@@ -1,213 +1,23 @@
 /* SPDX-License-Identifier: ISC */
-/* When a pass runs, and what it concludes. The tests play the two targets in
- * place of session.c, and run the sync thread's loop until it is idle. */
-#include "worker/pass/sync.h"
+/* When a pass runs, is omitted or gives way, and what the update path sees. */
+#include "pass_build.h"
 
-#include <setjmp.h>
-
-#include "lib/base/mono.h"
-#include "lib/base/thread.h"
-#include "conf_build.h"
-#include "hex.h"
-#include "sync/io/session.h"
-#include "sync_build.h"
-
-#define BOTH 3
-
-/* What happens to target 0 in the pass under test. */
-enum event {
-	EVENT_NONE,
-	EVENT_SERIAL, /* changes before the pass */
-	EVENT_MARKER, /* likewise */
-	EVENT_LATE_MARKER, /* changes between the transfers */
-	EVENT_HINT /* is queued during the transfer */
-};
-
-static struct fixture {
-	struct conf conf;
-	struct floor_cache cache;
-	struct sync_status status[2];
-	struct session session;
-	struct addr_table *addrs;
-	struct sync *sync;
-	struct sync_zone *zone;
-	struct thread thread;
-	jmp_buf idle;
-	struct marker marker;
-	enum event event;
-	bool is_behind; /* target 1 lacks a record */
-	unsigned npasses, ntransfers, nwrites;
-} x;
-
-bool
-thread_start(struct thread *t, void (*run)(void *arg), void *arg)
-{
-	(void)t;
-	x.thread = (struct thread){.run = run, .arg = arg};
-	return true;
-}
-
-void
-thread_join(struct thread *t)
-{
-	(void)t;
-}
-
-struct session *
-session_new(const struct conf *conf, struct addr_table *addrs)
-{
-	(void)addrs;
-	x.session.conf = conf;
-	return &x.session;
-}
-
-void
-session_free(struct session *s)
-{
-	(void)s;
-}
-
-/* Each pass begins with this, so the second one ends the loop. */
-void
-session_begin(struct session *s, const struct name *zone, uint32_t targets)
-{
-	if (x.npasses++ > 0)
-		longjmp(x.idle, 1);
-	s->zone = zone;
-	s->targets = targets;
-}
-
-/* The loop calls this before it waits. */
-uint32_t
-session_transfer_serial(const struct session *s, size_t target)
-{
-	(void)s;
-	return target == 0 && x.event == EVENT_SERIAL ? 2 : 1;
-}
-
-void
-session_disconnect(struct session *s)
-{
-	(void)s;
-	if (x.npasses > 0)
-		longjmp(x.idle, 1);
-}
-
-void
-session_fail(struct session *s, size_t target, const char *fmt, ...)
-{
-	(void)s;
-	fail_msg("target %zu: %s", target, fmt);
-}
-
-void
-session_sleep(struct session *s, uint64_t duration_us)
-{
-	(void)s;
-	(void)duration_us;
-}
-
-bool
-session_delays_urgent_work(struct session *s)
-{
-	(void)s;
-	return false;
-}
-
-struct builder *
-session_request(struct session *s, unsigned opcode)
-{
-	builder_init(&s->builder, s->request, opcode, s->zone, TYPE_SOA);
-	return &s->builder;
-}
-
-int
-session_exchange(struct session *s, size_t target)
-{
-	(void)s;
-	(void)target;
-	x.nwrites++;
-	return RCODE_NOERROR;
-}
-
-bool
-session_query_soa(
-    struct session *s, size_t target, struct rr *soa, uint32_t *serial)
-{
-	(void)s;
-	(void)soa;
-	*serial = target == 0 && x.event == EVENT_SERIAL ? 2 : 1;
-	return true;
-}
-
-bool
-session_query_marker(struct session *s, size_t target, struct marker *marker)
-{
-	(void)s;
-	*marker = x.marker;
-	if (target == 0 &&
-	    (x.event == EVENT_MARKER ||
-		(x.event == EVENT_LATE_MARKER && x.ntransfers > 0)))
-		marker->synced += 2;
-	return true;
-}
-
-void
-session_transfer(struct session *s, struct diff *d)
-{
-	struct marker marker;
-	size_t t;
-
-	d->zone = s->zone;
-	TARGETS_FOREACH (t, s->targets) {
-		(void)session_query_marker(s, t, &marker);
-		transfer_rr(d, t, metadata_rr(NULL, NULL, &marker));
-	}
-	if (x.is_behind)
-		transfer_host(d, 0, "a" FUTURE, "a1");
-	if (x.event == EVENT_HINT)
-		sync_hint_added(x.zone, 0);
-	if (x.ntransfers++ == 0)
-		assert_true(diff_end_first(d, s->targets));
-	else
-		diff_end_second(d, s->targets);
-}
-
-/* Runs or omits one pass, which begins after all that has happened so far. */
 static void
-run_pass(enum event event)
+raise_serial(void)
 {
-	uint64_t start_us = mono_us();
-
-	while (mono_us() == start_us)
-		continue;
-	x.event = event;
-	x.npasses = x.ntransfers = x.nwrites = 0;
-	if (setjmp(x.idle) == 0)
-		x.thread.run(x.thread.arg);
+	x.copies[A].serial++;
 }
 
-/* Leaves both targets in sync, with no checkpoint due. */
 static void
-set_up(void)
+advance_marker(void)
 {
-	static struct name synced;
+	x.copies[A].marker.synced += 2;
+}
 
-	memset(&x, 0, sizeof(x));
-	synced = sync_zone;
-	conf_build(&x.conf, 2, NULL, 0);
-	x.conf.sync_zones = (struct zone_set){.names = &synced, .count = 1};
-	x.marker = (struct marker){.lineage = 7,
-	    .synced = VERSION_OF_MS(wall_ms() - SYNC_KEEP_MS),
-	    .purged = 20};
-	x.addrs = addr_table_new(&x.conf);
-	assert_non_null(x.addrs);
-	x.sync = sync_new(&x.conf, x.addrs, 0, x.status, &x.cache);
-	assert_true(x.sync != NULL && sync_start(x.sync));
-	x.zone = sync_find(x.sync, &sync_zone);
-	sync_set_targets(x.sync, BOTH, BOTH, 0);
-	run_pass(EVENT_NONE);
-	assert_int_equal(sync_status_state(x.status), SYNC_IN_SYNC);
+static void
+add_hint(void)
+{
+	sync_hint_added(x.zone, A);
 }
 
 static void
@@ -215,47 +25,333 @@ test_pass(void **state)
 {
 	static const struct {
 		const char *name;
-		enum { MISS, UPDATE, OUTAGE } cause; /* at target 1 */
-		enum event event;
+		enum { MISS, UPDATE, OUTAGE } cause; /* at B */
+		void (*before)(void), (*on_transfer)(void);
 		unsigned ntransfers;
 		bool has_write;
-		enum sync_state state; /* of target 0 */
+		enum sync_state state; /* of A */
 	} rows[] = {
-	    {"omitted", MISS, EVENT_NONE, 0, false, SYNC_IN_SYNC},
-	    {"new serial", MISS, EVENT_SERIAL, 1, false, SYNC_IN_SYNC},
-	    {"new marker", MISS, EVENT_MARKER, 1, true, SYNC_IN_SYNC},
-	    {"repair", UPDATE, EVENT_NONE, 2, true, SYNC_IN_SYNC},
-	    {"starts over", UPDATE, EVENT_LATE_MARKER, 2, false, SYNC_IN_SYNC},
-	    {"alone, but verified", OUTAGE, EVENT_NONE, 1, false, SYNC_IN_SYNC},
-	    {"alone with a hint", OUTAGE, EVENT_HINT, 1, false,
+	    {"omitted", MISS, NULL, NULL, 0, false, SYNC_IN_SYNC},
+	    {"new serial", MISS, raise_serial, NULL, 1, false, SYNC_IN_SYNC},
+	    {"new marker", MISS, advance_marker, NULL, 1, true, SYNC_IN_SYNC},
+	    {"repair", UPDATE, NULL, NULL, 2, true, SYNC_IN_SYNC},
+	    {"starts over", UPDATE, NULL, advance_marker, 2, false,
+		SYNC_IN_SYNC},
+	    {"alone, but verified", OUTAGE, NULL, NULL, 1, false, SYNC_IN_SYNC},
+	    {"alone with a hint", OUTAGE, NULL, add_hint, 1, false,
 		SYNC_UNVERIFIED},
 	};
 	size_t i;
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		set_up();
+		set_up(2, TARGET_NONE);
 		switch (rows[i].cause) {
 		case MISS:
-			sync_missed_at(x.zone, 1, mono_us());
+			sync_missed_at(x.zone, B, mono_us());
 			break;
 		case UPDATE:
-			x.is_behind = true;
-			sync_missed(x.zone, targets_only(1));
+			set_host(A, "a" FUTURE, "a1");
+			sync_missed(x.zone, targets_only(B));
 			break;
 		case OUTAGE:
-			sync_set_targets(x.sync, BOTH, targets_only(0), 0);
+			set_usable(targets_only(A));
 			sync_request(x.sync, mono_us());
 			break;
 		}
-		run_pass(rows[i].event);
+		if (rows[i].before != NULL)
+			rows[i].before();
+		x.on_transfer = rows[i].on_transfer;
+		check_row(rows[i].name, run_pass());
 		check_row_int(rows[i].name, x.ntransfers, rows[i].ntransfers);
 		check_row_int(rows[i].name, x.nwrites > 0, rows[i].has_write);
-		check_row_int(
-		    rows[i].name, sync_status_state(x.status), rows[i].state);
-		sync_free(x.sync);
-		addr_table_free(x.addrs);
+		check_row_int(rows[i].name, state_of(A), rows[i].state);
 	}
+}
+
+/* Serials */
+
+static void
+poll_serial(size_t target, uint8_t serial, uint64_t start_us)
+{
+	const uint8_t rdata[SOA_LEN] = {0, 0, 0, 0, 0, serial};
+	struct rr soa = {
+	    .owner = sync_zone, .type = TYPE_SOA, .class = CLASS_IN};
+	struct builder *builder = session_request(&x.session, OPCODE_QUERY);
+	struct msg msg;
+	size_t len;
+
+	rd_init(&soa.rdata, rdata, sizeof(rdata));
+	builder_add(builder, MSG_PREREQ, &soa);
+	len = builder_end(builder, &msg);
+	x.session.request[2] |= (DNS_FLAG_QR | DNS_FLAG_AA) >> 8;
+	sync_note_poll(x.zone, target, x.session.request, len, start_us);
+}
+
+static void
+expect_b_unverified(void)
+{
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+}
+
+static void
+test_restore_is_handled_after_the_serial_has_caught_up(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	poll_serial(B, SERIAL - 1, mono_us());
+	x.on_transfer = expect_b_unverified;
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 1);
+}
+
+static void
+test_late_poll_is_no_restore(void **state)
+{
+	uint64_t start_us;
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	start_us = mono_us();
+	raise_serial();
+	request_pass();
+	poll_serial(A, SERIAL, start_us);
+	assert_false(run_pass());
+}
+
+static void
+test_poll_without_soa_withdraws_in_sync(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_note_poll(x.zone, B, x.session.request, 0, mono_us());
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+}
+
+static void
+test_failed_soa_query_withdraws_in_sync(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].has_no_soa = true;
+	x.on_transfer = expect_b_unverified;
+	request_pass();
+}
+
+static void
+test_replaced_target_has_no_past(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].serial = 1;
+	sync_target_replaced(x.sync, B);
+	assert_int_equal(x.status[B].verified_s, 0);
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 0);
+}
+
+/* Omitted passes */
+
+static void
+test_reload_renews_the_last_result(void **state)
+{
+	uint64_t pass_us;
+
+	(void)state;
+	set_up(2, A);
+	pass_us = x.status[A].pass_us;
+	memset(x.status, 0, sizeof(x.status));
+	start_worker();
+	assert_true(run_pass());
+	assert_int_equal(x.ntransfers, 0);
+	assert_int_equal(state_of(A), SYNC_IN_SYNC);
+	assert_int_equal(x.status[A].pass_us, pass_us);
+	assert_true(x.status[A].has_edit_right);
+}
+
+static void
+test_new_source_needs_a_transfer(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.conf.sync_edits_from[0][0] = 'B';
+	start_worker();
+	assert_true(run_pass());
+	assert_int_equal(x.ntransfers, 1);
+}
+
+static void
+test_new_address_needs_a_transfer(void **state)
+{
+	struct addr addr;
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	assert_true(addr_parse("192.0.2.1", 53, &addr));
+	assert_true(addr_table_set(x.addrs, B, &addr));
+	start_worker();
+	assert_true(run_pass());
+	assert_int_equal(x.ntransfers, 1);
+}
+
+static void
+test_update_needs_a_transfer_whatever_the_serial(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_applied(x.zone, BOTH);
+	restart_target(B);
+	assert_true(run_pass());
+	assert_int_equal(x.ntransfers, 1);
+}
+
+static void
+test_update_that_nobody_missed_is_no_change(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_missed(x.zone, TARGETS_EMPTY);
+	restart_target(B);
+	assert_true(run_pass());
+	assert_int_equal(x.ntransfers, 0);
+}
+
+static void
+test_conflict_is_not_ended_by_an_omitted_pass(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	request_pass();
+	restart_target(B);
+	assert_true(run_pass());
+	assert_int_equal(state_of(B), SYNC_CONFLICT);
+}
+
+static void
+test_second_edit_survives_after_an_omitted_pass(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	start_worker();
+	assert_true(run_pass());
+	set_host(A, "", "a2");
+	set_host(B, "a50+", "a1");
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+}
+
+/* The order of passes */
+
+static void
+test_zones_take_turns(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_free(x.sync);
+	x.sync = NULL;
+	x.zones[1] = name_of("example.text.");
+	x.conf.sync_zones.count = 2;
+	x.copies[A].has_no_soa = x.copies[B].has_no_soa = true;
+	start_worker();
+	sync_missed(sync_next_zone(x.sync, A, &(size_t){1}), BOTH);
+	sync_missed(x.zone, BOTH);
+	request_pass();
+	assert_ptr_equal(x.session.zone, &x.zones[0]);
+	request_pass();
+	assert_ptr_equal(x.session.zone, &x.zones[1]);
+}
+
+static void
+request_while_stalled(void)
+{
+	assert_false(x.session.must_yield(x.sync, 0, BOTH));
+	sync_request(x.sync, mono_us());
+	assert_true(x.session.must_yield(x.sync, 0, BOTH));
+	assert_false(x.session.must_yield(x.sync, 0, targets_only(A)));
+}
+
+static void
+test_transfer_yields_only_if_that_helps(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	clock_us += 3600 * SECOND;
+	x.on_transfer = request_while_stalled;
+	assert_true(run_pass());
+}
+
+/* Events from the main thread */
+
+static void
+test_new_worker_trusts_no_crashed_one(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	add_hint();
+	start_worker();
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+	assert_true(targets_is_empty(sync_hinted(x.zone)));
+}
+
+static void
+test_idle_timeout_is_no_restart(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_set_targets(x.sync, BOTH, BOTH, targets_only(B));
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+	assert_true(run_pass());
+	sync_set_targets(x.sync, BOTH, BOTH, targets_only(B));
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+test_disabling_a_target_causes_a_pass(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_set_targets(
+	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	assert_int_equal(state_of(A), SYNC_IN_SYNC);
+	assert_true(run_pass());
+}
+
+static void
+test_old_hint_does_not_hide_a_new_miss(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_missed(x.zone, targets_only(B));
+	sync_missed_at(x.zone, B, x.status[B].pass_us - 1);
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+}
+
+static void
+test_pass_resets_the_missed_updates(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	sync_applied(x.zone, targets_only(B));
+	add_hint();
+	request_pass();
+	assert_int_equal(x.status[A].missed_updates, 0);
+	sync_hint_applied(x.zone, A);
+	assert_int_equal(x.status[A].missed_updates, 0);
+}
+
+static void
+test_unfinished_repair_settles_nothing(void **state)
+{
+	uint64_t missed_us;
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	missed_us = mono_us();
+	set_host(A, "a50", "a1");
+	request_pass();
+	assert_true(sync_converged_us(x.zone) < missed_us);
+	assert_true(sync_superseded_us(x.zone, B) < missed_us);
 }
 
 int
@@ -263,6 +359,27 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_pass),
+	    cmocka_unit_test(
+		test_restore_is_handled_after_the_serial_has_caught_up),
+	    cmocka_unit_test(test_late_poll_is_no_restore),
+	    cmocka_unit_test(test_poll_without_soa_withdraws_in_sync),
+	    cmocka_unit_test(test_failed_soa_query_withdraws_in_sync),
+	    cmocka_unit_test(test_replaced_target_has_no_past),
+	    cmocka_unit_test(test_reload_renews_the_last_result),
+	    cmocka_unit_test(test_new_source_needs_a_transfer),
+	    cmocka_unit_test(test_new_address_needs_a_transfer),
+	    cmocka_unit_test(test_update_needs_a_transfer_whatever_the_serial),
+	    cmocka_unit_test(test_update_that_nobody_missed_is_no_change),
+	    cmocka_unit_test(test_conflict_is_not_ended_by_an_omitted_pass),
+	    cmocka_unit_test(test_second_edit_survives_after_an_omitted_pass),
+	    cmocka_unit_test(test_zones_take_turns),
+	    cmocka_unit_test(test_transfer_yields_only_if_that_helps),
+	    cmocka_unit_test(test_new_worker_trusts_no_crashed_one),
+	    cmocka_unit_test(test_idle_timeout_is_no_restart),
+	    cmocka_unit_test(test_disabling_a_target_causes_a_pass),
+	    cmocka_unit_test(test_old_hint_does_not_hide_a_new_miss),
+	    cmocka_unit_test(test_pass_resets_the_missed_updates),
+	    cmocka_unit_test(test_unfinished_repair_settles_nothing),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

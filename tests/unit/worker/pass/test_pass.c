@@ -1,0 +1,573 @@
+/* SPDX-License-Identifier: ISC */
+/* What a pass writes, publishes and logs when something interferes with it. */
+#include "pass_build.h"
+
+static const struct marker unmarked;
+
+/* Returns how many lines have contained the text since the last call. */
+static unsigned
+count_logged(const char *text)
+{
+	struct log_packet packet;
+	char line[LOG_LINE_MAX];
+	unsigned count = 0;
+	size_t len;
+
+	while (
+	    sock_receive_packet(x.log_fds[0], &packet, sizeof(packet), &len)) {
+		assert_true(log_packet_text(&packet, len, line));
+		count += strstr(line, text) != NULL;
+		(void)log_flush();
+	}
+	return count;
+}
+
+/* Markers */
+
+static void
+test_malformed_marker_counts_as_none(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].has_second_marker = true;
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_FAILED);
+	assert_int_equal(x.status[B].marker.lineage, 0);
+}
+
+static void
+test_unrelated_copy_fails(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker.lineage++;
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_FAILED);
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+test_lost_marker_is_logged_once(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker = unmarked;
+	request_pass();
+	set_usable(targets_only(A));
+	request_pass();
+	set_usable(BOTH);
+	request_pass();
+	assert_int_equal(count_logged("no bookkeeping record"), 1);
+}
+
+static void
+test_lost_marker_is_logged_when_it_is_certain(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	memset(&x.cache, 0, sizeof(x.cache));
+	start_worker();
+	x.copies[B].marker = unmarked;
+	set_usable(targets_only(B));
+	request_pass();
+	assert_int_equal(count_logged("no bookkeeping record"), 0);
+	set_usable(BOTH);
+	request_pass();
+	assert_int_equal(count_logged("no bookkeeping record"), 1);
+}
+
+static void
+test_fill_begins_with_a_nonce(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	x.copies[B].marker = unmarked;
+	request_pass();
+	assert_int_equal(x.ntransfers, 1);
+	assert_int_equal(x.nwrites, 1);
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+
+	x.copies[B].marker =
+	    (struct marker){.lineage = 7, .purged = FLOOR, .nonce = 1};
+	assert_true(run_pass());
+	assert_int_equal(x.status[B].repaired, 1);
+}
+
+static void
+test_outdated_copy_fills_no_other(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	x.copies[A].marker.synced = x.copies[A].marker.purged = FLOOR - 1;
+	x.copies[B].marker = unmarked;
+	set_usable(BOTH);
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+test_target_that_refuses_its_nonce_is_left_out(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker = unmarked;
+	x.script = "R";
+	restart_target(A);
+	request_pass();
+	assert_int_equal(state_of(A), SYNC_UNVERIFIED);
+	assert_int_equal(state_of(B), SYNC_FAILED);
+
+	assert_true(run_pass());
+	assert_int_equal(count_logged("does not change"), 0);
+}
+
+static void
+test_checkpoint_is_followed_by_a_purge(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].nexpired = x.copies[B].nexpired = 1;
+	clock_us += SYNC_KEEP_MS * UINT64_C(1000);
+	assert_true(run_pass());
+	assert_int_equal(
+	    sync_known_marker(x.zone).purged, x.copies[A].marker.synced);
+	x.copies[A].marker = x.copies[B].marker = sync_known_marker(x.zone);
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 2);
+}
+
+static void
+test_no_stamp_above_a_lowered_floor_is_purged(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].nexpired = 1;
+	x.copies[A].marker.purged = FLOOR / 2;
+	x.copies[B] = x.copies[A];
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+test_new_marker_ends_the_backoff(void **state)
+{
+	size_t i;
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].has_second_marker = true;
+	request_pass();
+	for (i = 0; i < 30; i++)
+		(void)run_pass();
+	x.copies[A].marker.synced++;
+	clock_us += 10 * SECOND;
+	assert_true(run_pass());
+	assert_true(run_pass());
+}
+
+/* Updates in flight */
+
+static void
+deliver_to_b(void)
+{
+	x.copies[B] = x.copies[A];
+}
+
+static void
+test_update_arrives_between_the_transfers(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.on_sleep = deliver_to_b;
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+delete_on_a(void)
+{
+	set_host(A, "", "");
+}
+
+static void
+test_name_vanishes_between_the_transfers(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	x.on_transfer = delete_on_a;
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+test_recent_update_is_in_flight_unless_missed(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a" FUTURE, "a1");
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+	set_host(A, "a" FUTURE "+", "a2");
+	sync_missed(x.zone, targets_only(B));
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+}
+
+static void
+update_again(void)
+{
+	deliver_to_b();
+	set_host(A, "a60", "a2");
+}
+
+static void
+test_busy_name_is_not_behind(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.on_transfer = update_again;
+	x.script = "G";
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+miss_on_b(void)
+{
+	sync_missed(x.zone, targets_only(B));
+}
+
+static void
+test_miss_during_a_pass_is_not_logged_as_in_sync(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.on_transfer = miss_on_b;
+	request_pass();
+	assert_int_equal(count_logged("B: in sync"), 0);
+}
+
+/* Repairs */
+
+static void
+expect_b_behind(void)
+{
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+}
+
+static void
+test_repair_is_shown_and_then_verified(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.on_write = expect_b_behind;
+	request_pass();
+	deliver_to_b();
+	assert_true(run_pass());
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+test_only_a_complete_pass_takes_over_hints(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.status[B].hints = 1000;
+	set_usable(BOTH);
+	request_pass();
+	assert_int_equal(x.status[B].superseded_us, 0);
+	set_usable(targets_below(3));
+	request_pass();
+	assert_int_equal(x.status[B].superseded_us, x.status[B].pass_us);
+}
+
+static void
+test_repair_that_timed_out_was_not_ignored(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.script = "T";
+	request_pass();
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+}
+
+static void
+expect_b_failed(void)
+{
+	assert_int_equal(state_of(B), SYNC_FAILED);
+}
+
+static void
+test_repeated_refusal_is_one_failure(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.script = "R.RR.R";
+	request_pass();
+	x.on_write = expect_b_failed;
+	request_pass();
+	assert_int_equal(count_logged("A refused"), 1);
+}
+
+static void
+stop_b(void)
+{
+	set_usable(targets_only(A));
+}
+
+static void
+test_target_goes_down_during_its_repair(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.on_write = stop_b;
+	x.script = "T";
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_BEHIND);
+	assert_true(sync_converged_us(x.zone) < x.status[A].pass_us);
+}
+
+static void
+start_b(void)
+{
+	set_usable(BOTH);
+}
+
+static void
+test_target_returns_during_a_pass(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	stop_b();
+	x.on_transfer = start_b;
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+}
+
+static void
+test_serial_is_raised_until_the_target_responds(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].serial--;
+	x.script = "TR";
+	request_pass();
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 1);
+	assert_true(sync_converged_us(x.zone) < x.status[A].pass_us);
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+test_abandoned_transfer_keeps_in_sync(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].is_stalled = true;
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+/* Edits and conflicts */
+
+static void
+test_abandoned_transfer_renews_no_conflict(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	request_pass();
+	deliver_to_b();
+	restart_target(B);
+	x.copies[B].is_stalled = true;
+	request_pass();
+	assert_true(x.status[B].pass_us < x.status[A].pass_us);
+}
+
+static void
+test_restarted_source_gets_its_edit_back(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	set_host(B, "a50+", "a1");
+	restart_target(A);
+	request_pass();
+	assert_int_equal(state_of(A), SYNC_BEHIND);
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+test_edit_is_logged_when_it_has_a_version(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	set_host(A, "", "a1");
+	x.script = "G";
+	request_pass();
+	assert_int_equal(count_logged("direct edit:"), 0);
+	assert_true(run_pass());
+	assert_int_equal(count_logged("direct edit:"), 1);
+}
+
+/* All 20 stamps would take five batches per target. */
+static void
+test_edit_shortens_a_purge(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[A].nexpired = x.copies[B].nexpired = 20;
+	set_host(A, "", "a1");
+	request_pass();
+	assert_int_equal(x.nwrites, 1 + 2 * 3);
+}
+
+/* A name is added on the source, is copied, and is deleted there again. */
+static void
+test_baseline_ends_with_its_floor(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	set_host(A, "a50+", "a1");
+	x.copies[A].marker.purged = x.copies[B].marker.purged = FLOOR + 1;
+	request_pass();
+	set_host(A, "", "");
+	set_host(B, "", "a1");
+	request_pass();
+	assert_int_equal(count_logged("undone"), 0);
+}
+
+static void
+test_conflict_has_one_text_on_both_sides(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	set_host(B, "", "a2");
+	request_pass();
+	assert_string_equal(x.status[A].reason, x.status[B].reason);
+}
+
+static void
+test_conflict_is_kept_while_one_side_is_down(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	request_pass();
+	stop_b();
+	request_pass();
+	assert_int_equal(x.status[A].conflicts, 1);
+	assert_string_equal(x.status[A].reason, x.status[B].reason);
+}
+
+/* Reasons and summaries */
+
+static void
+test_repair_without_effect_fails_its_target(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	request_pass();
+	assert_true(run_pass());
+	assert_non_null(strstr(x.status[B].reason, "still differs"));
+}
+
+static void
+test_large_repair_is_logged_at_its_end(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	/* With a lower floor, B lacks 20 deletions. */
+	x.copies[A].marker.purged = x.copies[B].marker.purged = FLOOR / 2;
+	x.copies[A].nexpired = 20;
+	request_pass();
+	assert_int_equal(count_logged("names repaired"), 0);
+	deliver_to_b();
+	assert_true(run_pass());
+	assert_int_equal(count_logged("20 names repaired"), 1);
+}
+
+static void
+test_failed_source_shows_that_edits_are_not_copied(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[A].marker.has_edit_right = false;
+	x.script = "R";
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "edits are not copied"));
+}
+
+static void
+test_command_for_a_conflict_is_safe_to_paste(void **state)
+{
+	char text[NAME_TEXT_MAX] = "";
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].other = name_of("-$x.example.test.");
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "--name '\\045\\036x."));
+
+	memset(text, '$', 63);
+	strlcat(text, ".example.test.", sizeof(text));
+	x.copies[A].other = name_of(text);
+	request_pass();
+	assert_null(strstr(x.status[A].reason, "ddns-muxctl sync"));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_malformed_marker_counts_as_none),
+	    cmocka_unit_test(test_unrelated_copy_fails),
+	    cmocka_unit_test(test_lost_marker_is_logged_once),
+	    cmocka_unit_test(test_lost_marker_is_logged_when_it_is_certain),
+	    cmocka_unit_test(test_fill_begins_with_a_nonce),
+	    cmocka_unit_test(test_outdated_copy_fills_no_other),
+	    cmocka_unit_test(test_target_that_refuses_its_nonce_is_left_out),
+	    cmocka_unit_test(test_checkpoint_is_followed_by_a_purge),
+	    cmocka_unit_test(test_no_stamp_above_a_lowered_floor_is_purged),
+	    cmocka_unit_test(test_new_marker_ends_the_backoff),
+	    cmocka_unit_test(test_update_arrives_between_the_transfers),
+	    cmocka_unit_test(test_name_vanishes_between_the_transfers),
+	    cmocka_unit_test(test_recent_update_is_in_flight_unless_missed),
+	    cmocka_unit_test(test_busy_name_is_not_behind),
+	    cmocka_unit_test(test_miss_during_a_pass_is_not_logged_as_in_sync),
+	    cmocka_unit_test(test_repair_is_shown_and_then_verified),
+	    cmocka_unit_test(test_only_a_complete_pass_takes_over_hints),
+	    cmocka_unit_test(test_repair_that_timed_out_was_not_ignored),
+	    cmocka_unit_test(test_repeated_refusal_is_one_failure),
+	    cmocka_unit_test(test_target_goes_down_during_its_repair),
+	    cmocka_unit_test(test_target_returns_during_a_pass),
+	    cmocka_unit_test(test_serial_is_raised_until_the_target_responds),
+	    cmocka_unit_test(test_abandoned_transfer_keeps_in_sync),
+	    cmocka_unit_test(test_abandoned_transfer_renews_no_conflict),
+	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
+	    cmocka_unit_test(test_edit_is_logged_when_it_has_a_version),
+	    cmocka_unit_test(test_edit_shortens_a_purge),
+	    cmocka_unit_test(test_baseline_ends_with_its_floor),
+	    cmocka_unit_test(test_conflict_has_one_text_on_both_sides),
+	    cmocka_unit_test(test_conflict_is_kept_while_one_side_is_down),
+	    cmocka_unit_test(test_repair_without_effect_fails_its_target),
+	    cmocka_unit_test(test_large_repair_is_logged_at_its_end),
+	    cmocka_unit_test(
+		test_failed_source_shows_that_edits_are_not_copied),
+	    cmocka_unit_test(test_command_for_a_conflict_is_safe_to_paste),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
