@@ -38,7 +38,7 @@ change_log_emit(void *arg, const char *line)
 static void
 wait_for_reader(const struct session *session)
 {
-	while (log_is_congested() && session->usable != 0) {
+	while (log_is_congested() && !targets_is_empty(session->usable)) {
 		sock_poll(NULL, 0, mono_us() + LOG_RETRY_US);
 		(void)log_flush();
 	}

@@ -6,6 +6,16 @@
 
 #define SOA_TIMERS_LEN 16 /* the fields after SERIAL (RFC 1035 3.3.13) */
 
+/* Returns whether the result of session_exchange() is a response that reports
+ * an error. */
+static bool
+is_error_response(int rcode)
+{
+	return session_is_rcode(rcode) && rcode != RCODE_NOERROR;
+}
+
+/* Fails a target that has responded with an error to a write of bookkeeping
+ * records. Does nothing for any other result. */
 static void
 fail_permission(struct session *session, size_t target, int rcode)
 {
@@ -15,7 +25,7 @@ fail_permission(struct session *session, size_t target, int rcode)
 		    "this zone, and allows our key and source address to "
 		    "update TXT and CNAME at and below _ddns-mux",
 		    rcode_text((unsigned)rcode));
-	else if (rcode > RCODE_NOERROR)
+	else if (is_error_response(rcode))
 		session_fail(session, target,
 		    "update failed (%s); see the server's log",
 		    rcode_text((unsigned)rcode));
@@ -189,28 +199,49 @@ add_rrset(const struct repair *repair, struct builder *builder,
 	}
 }
 
+/* Returns whether the repair adds the record to the target. */
+static bool
+is_added(const struct repair *repair, const struct diff_record *record)
+{
+	return targets_contain(record->wanted, repair->target) &&
+	       !targets_contain(record->targets, repair->target);
+}
+
+/* Returns whether the repair removes the record from the target. */
+static bool
+is_removed(const struct repair *repair, const struct diff_record *record)
+{
+	return targets_contain(record->targets, repair->target) &&
+	       !targets_contain(record->wanted, repair->target);
+}
+
+static void
+report_change(const struct repair *repair, const struct diff_record *record,
+    bool is_certain)
+{
+	struct rr rr;
+
+	diff_record_read(record, &rr);
+	repair->changed(repair, &rr, is_added(repair, record), is_certain);
+}
+
 /* Reports the removals, then the additions, among the records before end. */
 static void
 report_changes(const struct repair *repair, const struct diff_record *first,
     const struct diff_record *end, int rcode)
 {
+	bool is_certain = rcode == RCODE_NOERROR;
 	const struct diff_record *record;
-	struct rr rr;
-	int step;
 
-	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED)
+	if (!is_certain && rcode != SESSION_FAILED)
 		return;
-	for (step = 0; step < 2; step++) {
-		for (record = first; record != end; record = record->next) {
-			if (!targets_contain(record->targets ^ record->wanted,
-				repair->target) ||
-			    targets_contain(record->wanted, repair->target) !=
-				(step == 1))
-				continue;
-			diff_record_read(record, &rr);
-			repair->changed(
-			    repair, &rr, step == 1, rcode == RCODE_NOERROR);
-		}
+	for (record = first; record != end; record = record->next) {
+		if (is_removed(repair, record))
+			report_change(repair, record, is_certain);
+	}
+	for (record = first; record != end; record = record->next) {
+		if (is_added(repair, record))
+			report_change(repair, record, is_certain);
 	}
 }
 
@@ -219,11 +250,13 @@ static void
 mark_written(struct repair *repair, struct diff_record *rrset)
 {
 	const struct diff_record *end = diff_next_rrset(rrset);
-	target_set bit = targets_only(repair->target);
 
-	for (; rrset != end; rrset = rrset->next)
-		rrset->targets = (targets_without(rrset->targets, bit)) |
-				 (rrset->wanted & bit);
+	for (; rrset != end; rrset = rrset->next) {
+		if (targets_contain(rrset->wanted, repair->target))
+			targets_add(&rrset->targets, repair->target);
+		else
+			targets_remove(&rrset->targets, repair->target);
+	}
 	repair->has_progress = true;
 }
 
@@ -309,18 +342,21 @@ describe_refusal(
 static bool
 replaces_cname(const struct repair *repair, const struct diff_name *name)
 {
-	target_set cname = TARGETS_EMPTY, added = TARGETS_EMPTY,
-		   removed = TARGETS_EMPTY;
+	bool has_cname = false, has_addition = false, has_removal = false;
 	const struct diff_record *record;
 
 	for (record = records_of(repair, name); record != NULL;
 	     record = record->next) {
-		added |= targets_without(record->wanted, record->targets);
-		removed |= targets_without(record->targets, record->wanted);
+		if (is_added(repair, record))
+			has_addition = true;
+		else if (is_removed(repair, record))
+			has_removal = true;
+		else
+			continue;
 		if (record->type == TYPE_CNAME)
-			cname |= record->targets ^ record->wanted;
+			has_cname = true;
 	}
-	return targets_contain(cname & added & removed, repair->target);
+	return has_cname && has_addition && has_removal;
 }
 
 /* Writes one RRset with its own version. Returns the RCODE. */
@@ -350,8 +386,9 @@ write_each(struct repair *repair, struct diff_name *name, bool is_deletion)
 
 	for (rrset = records_of(repair, name); rrset != NULL;
 	     rrset = diff_next_rrset(rrset)) {
-		if (!is_changed(repair, rrset) ||
-		    (first_wanted(repair, rrset) == NULL) != is_deletion)
+		bool is_deleted = first_wanted(repair, rrset) == NULL;
+
+		if (!is_changed(repair, rrset) || is_deleted != is_deletion)
 			continue;
 		rcode = write_one(repair, name, rrset);
 		if (is_refusal(rcode))
@@ -384,12 +421,14 @@ accepted_versions(const struct repair *repair, struct diff_name *name)
 
 		for (rrset = records_of(repair, name); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
+			bool is_covered =
+			    type == rrset->type || type == TYPE_ANY;
 			bool stays_behind =
 			    is_filling &&
 			    version_of(planned, rrset->type) > version;
 
-			if (is_changed(repair, rrset) && !stays_behind &&
-			    (type == rrset->type || type == TYPE_ANY))
+			if (is_changed(repair, rrset) && is_covered &&
+			    !stays_behind)
 				is_accepted = false;
 		}
 		if (is_accepted)
@@ -436,11 +475,11 @@ static void
 count_result(struct repair *repair, struct diff_name *name, int rcode)
 {
 	if (rcode == RCODE_NOERROR) {
-		write_of(repair, name)->written |= targets_only(repair->target);
+		targets_add(&write_of(repair, name)->written, repair->target);
 		repair->nwritten++;
 		repair->has_progress = true;
 	} else if (is_refusal(rcode)) {
-		write_of(repair, name)->refused |= targets_only(repair->target);
+		targets_add(&write_of(repair, name)->refused, repair->target);
 		repair->nrefused++;
 	} else if (metadata_is_guard_rcode(rcode) && !name->is_persistent) {
 		repair->noverlapped++;
@@ -489,7 +528,7 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 		    &write_of(repair, names[i])->stamp);
 	}
 	rcode = session_exchange(repair->session, repair->target);
-	if (rcode > RCODE_NOERROR && !check_zone(repair))
+	if (is_error_response(rcode) && !check_zone(repair))
 		return;
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
 		write_batch(repair, names, count / 2);
@@ -568,22 +607,22 @@ bool
 repair_purge_batch(struct repair *repair)
 {
 	size_t count =
-		   repair->diff->nexpired[repair->target] - repair->nwritten,
-	       i;
+	    repair->diff->nexpired[repair->target] - repair->next_expired;
 	const struct stamp none = {.count = 0};
 	const struct diff_expired *expired;
 	struct builder *builder;
 	uint64_t start_us;
 	int rcode;
+	size_t i;
 
 	if (count == 0 || !is_running(repair))
 		return false;
-	if (repair->nwritten == 0)
+	if (repair->next_expired == 0)
 		batch_init(&repair->batch);
 	if (count > repair->batch.size)
 		count = repair->batch.size;
 	start_us = pause_before_batch(repair);
-	expired = repair->diff->expired[repair->target] + repair->nwritten;
+	expired = repair->diff->expired[repair->target] + repair->next_expired;
 	builder = begin_update(repair);
 	for (i = 0; i < count; i++)
 		metadata_add_stamp(builder, MSG_PREREQ, repair->diff->zone,
@@ -596,6 +635,6 @@ repair_purge_batch(struct repair *repair)
 	if (is_refusal(rcode))
 		fail_permission(repair->session, repair->target, rcode);
 	end_batch(repair, start_us, rcode == RCODE_NOERROR);
-	repair->nwritten += count;
+	repair->next_expired += count;
 	return true;
 }

@@ -46,6 +46,7 @@ struct repair {
 	/* Private. */
 	bool has_progress; /* something was written in this round */
 	struct batch batch;
+	size_t next_expired; /* index of the next stamp to purge */
 	bool is_checked; /* marker and permission were tested in this batch */
 };
 

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/io/session.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
  * the whole zone before it responds. */
 #define TRANSFER_IDLE 12
 #define TRANSFER_DURATION 720
+#define EXCHANGE_DURATION 1 /* of a query or update, in the same unit */
 #define OVERDUE_US 1000000 /* plus a microsecond per byte received */
 #define REUSE_US 1000000 /* servers close connections that are idle longer */
 #define ABORT_CHECK_US 100000
@@ -44,7 +46,7 @@ session_new(const struct conf *conf, struct addr_table *addrs)
 	session->conf = conf;
 	session->addrs = addrs;
 	session->timeout_max_ms = UINT_MAX;
-	atomic_init(&session->usable, UINT32_MAX);
+	atomic_init(&session->usable, TARGETS_ALL);
 	session->conns = calloc(conf->ntargets, sizeof(*session->conns));
 	for (t = 0; session->conns != NULL && t < conf->ntargets; t++) {
 		session->conns[t].fd = -1;
@@ -160,7 +162,7 @@ send_request(struct session *session, size_t target, size_t len)
 		disconnect(conn);
 	conn->active_us = conn->start_us = mono_us();
 	conn->received = 0;
-	conn->xfr.state = XFR_REQUESTED; /* the previous transfer is over */
+	conn->xfr.state = XFR_REQUESTED;
 	conn->in = (struct stream_in){
 	    .buf = conn->in_buf, .cap = sizeof(conn->in_buf)};
 	conn->out = (struct stream_out){
@@ -183,19 +185,19 @@ handle_ready(struct session *session, size_t target)
 		io = conn->out.start < conn->out.end
 			 ? stream_flush(&conn->out, conn->fd)
 			 : stream_fill(&conn->in, conn->fd);
-	if (io == STREAM_ERROR)
+	if (io == STREAM_ERROR) {
 		session_fail(session, target, "TCP: %s", strerror(errno));
-	else if (io == STREAM_CLOSED && conn->xfr.state == XFR_STARTED)
+	} else if (io == STREAM_CLOSED && conn->xfr.state == XFR_STARTED) {
 		session_fail(session, target,
 		    "AXFR aborted by the server; see its log. For large "
-		    "records "
-		    "in PowerDNS, set workaround-11804=yes (4.8 or later); for "
-		    "malformed ones, run \"pdnsutil check-zone\"");
-	else if (io == STREAM_CLOSED)
+		    "records in PowerDNS, set workaround-11804=yes (4.8 or "
+		    "later); for malformed ones, run \"pdnsutil check-zone\"");
+	} else if (io == STREAM_CLOSED) {
 		session_fail(
 		    session, target, "connection closed by the server");
-	else if (conn->out.start == conn->out.end)
-		sock_quickack(conn->fd); /* PowerDNS uses Nagle's algorithm */
+	} else if (conn->out.start == conn->out.end) {
+		sock_quickack(conn->fd);
+	}
 	conn->active_us = mono_us();
 }
 
@@ -226,12 +228,13 @@ poll_targets(struct session *session, target_set targets, unsigned max_idle,
 			session->timeout_max_ms);
 		uint64_t idle_us =
 		    conn->out.sent > 0 ? max_idle * unit_us : unit_us;
+		bool is_too_long =
+		    conn->active_us - conn->start_us >= max_duration * unit_us;
 		bool is_ready = pfd++->revents != 0;
 
 		if (!targets_contain(session->usable, t))
 			session_fail(session, t, "down or disabled");
-		else if (conn->active_us - conn->start_us >=
-			 max_duration * unit_us)
+		else if (is_too_long)
 			session_fail(
 			    session, t, "timeout while receiving its response");
 		else if (is_ready)
@@ -283,7 +286,8 @@ session_exchange(struct session *session, size_t target)
 	do {
 		if (!targets_contain(session->targets, target))
 			return SESSION_FAILED;
-		poll_targets(session, targets_only(target), 1, 1);
+		poll_targets(session, targets_only(target), EXCHANGE_DURATION,
+		    EXCHANGE_DURATION);
 	} while ((session->response = stream_next(
 		      &conn->in, &session->response_len)) == NULL);
 
@@ -310,7 +314,7 @@ session_query_soa(
 
 	(void)session_request(session, OPCODE_QUERY);
 	rcode = session_exchange(session, target);
-	if (rcode < 0)
+	if (!session_is_rcode(rcode))
 		return false;
 	if (msg_find_soa(session->response, session->response_len, soa, serial))
 		return true;
@@ -332,7 +336,7 @@ session_query(struct session *session, size_t target, const struct name *name,
 {
 	builder_init(
 	    &session->builder, session->request, OPCODE_QUERY, name, type);
-	if (session_exchange(session, target) < 0)
+	if (!session_is_rcode(session_exchange(session, target)))
 		return MSG_ANSWER_FAILED;
 	return msg_find_answer(session->response, session->response_len, rr);
 }
@@ -393,6 +397,13 @@ fail_transfer(struct session *session, size_t target)
 		    session, target, "AXFR failed: %s", transfer->error);
 }
 
+static bool
+is_transferring(const struct session_conn *conn)
+{
+	return conn->xfr.state == XFR_REQUESTED ||
+	       conn->xfr.state == XFR_STARTED;
+}
+
 /* Adds the messages received so far to diff. Returns whether more are
  * expected. */
 static bool
@@ -404,7 +415,7 @@ read_transfer(struct session *session, size_t target, struct diff *diff)
 	const uint8_t *msg;
 	size_t len;
 
-	while (conn->xfr.state < XFR_ENDED &&
+	while (is_transferring(conn) &&
 	       (msg = stream_next(&conn->in, &len)) != NULL &&
 	       xfr_in_handle_response(&conn->xfr, msg, len, now_s)) {
 		conn->received += len;
@@ -417,7 +428,7 @@ read_transfer(struct session *session, size_t target, struct diff *diff)
 	}
 	if (conn->xfr.state == XFR_FAILED)
 		fail_transfer(session, target);
-	return conn->xfr.state < XFR_ENDED;
+	return is_transferring(conn);
 }
 
 /* Abandons the running transfers if they are overdue and delay other work. */
@@ -459,7 +470,8 @@ session_transfer(struct session *session, struct diff *diff)
 			&session->conf->targets[t].tsig, session->conns[t].hmac,
 			(uint16_t)arc4random(), wall_s(),
 			session->signed_request));
-	while ((running &= session->targets) != 0) {
+	running &= session->targets;
+	while (!targets_is_empty(running)) {
 		poll_targets(
 		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
 		TARGETS_FOREACH (t, running & session->targets) {
@@ -467,7 +479,9 @@ session_transfer(struct session *session, struct diff *diff)
 				targets_remove(&running, t);
 		}
 		yield_if_overdue(session, running & session->targets, start_us);
+		running &= session->targets;
 	}
+	assert(!targets_overlap(session->abandoned, session->targets));
 	session_disconnect(session);
 	if (diff->is_second) {
 		diff_end_second(diff, session->targets);

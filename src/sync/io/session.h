@@ -22,6 +22,13 @@
 #define SESSION_FAILED (-1) /* an update may or may not have been applied */
 #define SESSION_TOO_LARGE (-2) /* the request was not sent */
 
+/* Returns whether a result of session_exchange() is the RCODE of a response. */
+static inline bool
+session_is_rcode(int result)
+{
+	return result != SESSION_FAILED && result != SESSION_TOO_LARGE;
+}
+
 /* The connections to the targets, and the zone being worked on. */
 struct session {
 	const struct conf *conf;

@@ -12,7 +12,7 @@ floor_cache_find_zone(struct floor_cache *cache, const struct name *zone,
 
 	for (cached = cache->zones; cached < cache->zones + FLOOR_CACHE_ZONES;
 	     cached++) {
-		uint64_t found = 0;
+		uint64_t found = FLOOR_CACHE_UNUSED;
 
 		if (atomic_compare_exchange_strong(&cached->id, &found, id) ||
 		    found == id)

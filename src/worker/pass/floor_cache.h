@@ -13,6 +13,8 @@
 #include "sync/rules/marker.h"
 
 #define FLOOR_CACHE_ZONES 4096
+#define FLOOR_CACHE_UNUSED 0 /* in floor_cache_zone.id */
+#define FLOOR_CACHE_NO_DIGEST 0 /* in floor_cache_zone.digest */
 
 /* Times are those of mono_us(). */
 struct floor_cache_zone {

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/pass/pass.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "lib/base/log.h"
@@ -162,7 +163,7 @@ report_unmarked(struct run *run)
 	    !publish_unmarked(
 		&run->publish, unmarked, marker_is_final(&run->pass->known)))
 		return;
-	memory->unmarked = (targets_without(memory->unmarked, read)) | unmarked;
+	memory->unmarked = targets_without(memory->unmarked, read) | unmarked;
 }
 
 /*
@@ -450,13 +451,14 @@ repair_target(struct run *run, size_t t)
 	summarise_repairs(run, t, repair.nwritten);
 	if (!targets_contain(run->session->targets, t))
 		return;
-	if (repair.is_obsolete)
+	if (repair.is_obsolete) {
 		check_marker_progress(run, t);
-	else if (repair.nrefused > 0)
+	} else if (repair.nrefused > 0) {
 		memcpy(
 		    run->refusals[t], repair.refusal, sizeof(repair.refusal));
-	else if (finding->sample != NULL)
+	} else if (finding->sample != NULL) {
 		check_progress(run, t);
+	}
 }
 
 /* Warns that a name's edit on other targets than the source is being undone. */
@@ -564,7 +566,9 @@ checkpoint(struct run *run)
 		if (write_marker(run, t, new) && next.is_checkpoint)
 			run->plan.known = *new;
 	}
-	if (!next.may_purge || run->diff.expiry > run->plan.copies.top.purged)
+	if (!next.may_purge)
+		return;
+	if (run->diff.expiry > run->plan.copies.top.purged)
 		return;
 	TARGETS_FOREACH (t, session->targets)
 		purge_target(run, t);
@@ -572,9 +576,9 @@ checkpoint(struct run *run)
 
 /* Returns the targets that have missed nothing since they were compared. */
 static target_set
-find_compared(const struct pass *pass)
+find_verified(const struct pass *pass)
 {
-	target_set compared = TARGETS_EMPTY;
+	target_set verified = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, pass->targets) {
@@ -585,9 +589,9 @@ find_compared(const struct pass *pass)
 			continue;
 		state = sync_status_state(&pass->status[t]);
 		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
-			targets_add(&compared, t);
+			targets_add(&verified, t);
 	}
-	return compared;
+	return verified;
 }
 
 static void
@@ -631,7 +635,7 @@ static void
 execute_plan(struct run *run)
 {
 	bool is_conclusive =
-	    plan_is_conclusive(&run->plan, find_compared(run->pass));
+	    plan_is_conclusive(&run->plan, find_verified(run->pass));
 	size_t t;
 
 	TARGETS_FOREACH (t, run->session->targets)
@@ -700,6 +704,8 @@ pass_run(struct pass *pass)
 		.status = pass->status,
 		.start_us = pass->start_us}};
 
+	assert(targets_contain_all(pass->targets, pass->enabled));
+	assert(targets_contain_all(pass->targets, pass->session->targets));
 	name_text(pass->session->zone, run.zone);
 	if (run.plan.edit_source != TARGET_NONE) {
 		run.diff.baseline = &pass->memory->baseline;

@@ -296,9 +296,9 @@ publish_abandoned(const struct publish *publish, size_t target)
 {
 	const struct sync_status *status = &publish->status[target];
 
-	/* An earlier conflict must not appear to be a result of this pass. */
-	if (sync_status_state(status) != SYNC_UNVERIFIED ||
-	    status->conflicts > 0)
+	if (sync_status_state(status) != SYNC_UNVERIFIED)
+		return;
+	if (status->conflicts > 0)
 		return;
 	set_reason(publish, target, "",
 	    "its transfer is slow, so other zones and name servers go first; "
@@ -312,6 +312,8 @@ publish_state(
 {
 	struct sync_status *status = &publish->status[target];
 	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
+	bool is_below_floor = !marker_covers(
+	    &publish->diff->markers[target], publish->plan->known.purged);
 	const char *prefix = "";
 	bool is_repeated = false;
 	struct sbuf reason;
@@ -321,9 +323,7 @@ publish_state(
 	if (publish->plan->findings[target].conflicts > 0) {
 		prefix = "conflict: ";
 		describe_conflict(publish, target, &reason);
-	} else if (plan_is_outdated(publish->plan, target) ||
-		   !marker_covers(&publish->diff->markers[target],
-		       publish->plan->known.purged)) {
+	} else if (plan_is_outdated(publish->plan, target) || is_below_floor) {
 		sbuf_add(&reason, outdated_text(publish->plan, target));
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
 		is_repeated = true;

@@ -201,12 +201,19 @@ schedule_end_pass(struct schedule *schedule,
 }
 
 bool
+schedule_is_urgent(enum schedule_priority priority)
+{
+	return priority != PRIORITY_ROUTINE && priority != PRIORITY_BACKGROUND;
+}
+
+bool
 schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
     enum schedule_priority waiting)
 {
+	uint64_t doublings =
+	    mono_min(schedule->nabandoned, ABANDON_DOUBLINGS_MAX);
+
 	if (waiting == PRIORITY_REPEATED || waiting == PRIORITY_ROUTINE)
-		return overdue_us >= ABANDON_TIMEOUT_US
-					 << mono_min(schedule->nabandoned,
-						ABANDON_DOUBLINGS_MAX);
+		return overdue_us >= ABANDON_TIMEOUT_US << doublings;
 	return waiting != PRIORITY_BACKGROUND;
 }

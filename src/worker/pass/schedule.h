@@ -104,6 +104,8 @@ void schedule_begin_pass(struct schedule *schedule,
 void schedule_end_pass(struct schedule *schedule,
     const struct schedule_result *result, uint64_t now_us);
 
+/* Returns whether a pass of this priority is more than a routine check. */
+bool schedule_is_urgent(enum schedule_priority priority);
 /* Returns whether a zone's transfer, which is overdue by overdue_us, is to be
  * abandoned for a pass that is due with this priority. */
 bool schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,

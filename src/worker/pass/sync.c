@@ -20,10 +20,12 @@
 struct sync_zone {
 	struct sync *sync;
 	const struct name *name;
-	target_set targets; /* 0: another worker owns the zone */
+	/* The targets on which this worker syncs the zone. There are none if
+	 * another worker owns it. */
+	target_set targets;
 	struct sync_status *status; /* by target */
-	struct floor_cache_zone
-	    *cached; /* its marker is protected by sync->lock */
+	/* Its marker is protected by sync->lock. */
+	struct floor_cache_zone *cached;
 	struct floor_cache_zone spare;
 
 	/* The targets whose last poll the sync thread has not taken yet. The
@@ -51,7 +53,7 @@ struct sync {
 	struct thread thread;
 	struct wakeup wakeup;
 	pthread_mutex_t lock;
-	_Atomic target_set enabled; /* set of targets */
+	_Atomic target_set enabled;
 	_Atomic uint64_t enabled_us; /* when that set last changed */
 	_Atomic uint64_t requested_us, limited_us; /* the last requests */
 	_Atomic uint64_t reconnected_us[CONF_TARGETS_MAX];
@@ -69,12 +71,13 @@ struct sync {
 static void
 withdraw(struct sync_zone *zone, target_set targets)
 {
+	target_set withdrawn = targets & zone->targets;
 	uint64_t now_us = mono_us();
 	size_t t;
 
-	TARGETS_FOREACH (t, targets & zone->targets)
+	TARGETS_FOREACH (t, withdrawn)
 		zone->status[t].missed_us = now_us;
-	if ((targets & zone->targets & zone->sync->session->usable) != 0)
+	if (targets_overlap(withdrawn, zone->sync->session->usable))
 		wakeup_signal(&zone->sync->wakeup);
 }
 
@@ -155,13 +158,13 @@ digest_copies(const struct sync_zone *zone, const struct marker *markers)
 		struct addr addr = addr_table_get(zone->sync->addrs, t);
 		const struct marker *marker = &markers[t];
 		char text[ADDR_TEXT_MAX];
-		uint64_t fields[] = {0, zone->schedule.serials[t],
-		    marker->lineage, marker->synced, marker->purged,
-		    marker->nonce, marker->has_edit_right, t == source};
+		size_t len = strlen(addr_text(&addr, text));
+		uint64_t fields[] = {
+		    siphash(zone->sync->cache->key, (const uint8_t *)text, len),
+		    zone->schedule.serials[t], marker->lineage, marker->synced,
+		    marker->purged, marker->nonce, marker->has_edit_right,
+		    t == source};
 
-		addr_text(&addr, text);
-		fields[0] = siphash(zone->sync->cache->key,
-		    (const uint8_t *)text, strlen(text));
 		sum += siphash(zone->sync->cache->key, (const uint8_t *)fields,
 		    sizeof(fields));
 	}
@@ -177,7 +180,8 @@ is_unchanged(struct sync_zone *zone)
 	struct session *session = zone->sync->session;
 	size_t t;
 
-	if (zone->cached->digest == 0 || session->targets != zone->targets)
+	if (zone->cached->digest == FLOOR_CACHE_NO_DIGEST ||
+	    session->targets != zone->targets)
 		return false;
 	TARGETS_FOREACH (t, zone->targets) {
 		if (!session_query_marker(session, t, &markers[t]))
@@ -307,7 +311,8 @@ run_pass(struct sync_zone *zone)
 		omit_pass(zone, pass.start_us);
 		return;
 	}
-	zone->cached->digest = zone->cached->compared_us = 0;
+	zone->cached->compared_us = 0;
+	zone->cached->digest = FLOOR_CACHE_NO_DIGEST;
 	schedule_begin_pass(
 	    &zone->schedule, &triggers, next.reason, pass.start_us);
 	pass_run(&pass);
@@ -325,6 +330,7 @@ static bool
 precedes(const struct sync_zone *a, struct schedule_next a_next,
     const struct sync_zone *b, struct schedule_next b_next)
 {
+	/* enum schedule_priority is declared in this order. */
 	if (a_next.priority != b_next.priority)
 		return a_next.priority < b_next.priority;
 	return a->schedule.pass_us < b->schedule.pass_us;
@@ -374,10 +380,10 @@ must_yield(void *arg, uint64_t overdue_us, target_set finished)
 	struct sync *sync = arg;
 	const struct sync_zone *zone = sync->running;
 	struct schedule_triggers own = find_triggers(zone, finished);
-	bool is_urgent = sync->priority < PRIORITY_ROUTINE ||
-			 own.requested_us >= zone->schedule.pass_us ||
-			 mono_max(own.missed_us, own.reconnected_us) >=
-			     zone->schedule.pass_us;
+	bool has_new_trigger = own.requested_us >= zone->schedule.pass_us ||
+			       own.missed_us >= zone->schedule.pass_us ||
+			       own.reconnected_us >= zone->schedule.pass_us;
+	bool is_urgent = schedule_is_urgent(sync->priority) || has_new_trigger;
 	struct schedule_next next;
 
 	if (targets_count(finished) > 1 && is_urgent)
@@ -517,16 +523,18 @@ sync_set_targets(
 			targets_add(&lost, i);
 		sync->closing_until_us[i] = mono_us() + CLOSING_US;
 	}
-	reconnected = (lost & usable) | (targets_without(usable, previous));
+	reconnected = (lost & usable) | targets_without(usable, previous);
 	/* Which targets are enabled decides which copies count as current. That
 	 * needs a pass as well, but the other targets stay verified. */
 	if (enabled != was_enabled)
 		sync->enabled_us = mono_us();
 	TARGETS_FOREACH (i, reconnected)
 		sync->reconnected_us[i] = mono_us();
-	for (i = 0; lost != 0 && i < sync->conf->sync_zones.count; i++)
-		withdraw(&sync->zones[i], lost);
-	if (reconnected != 0 || enabled != was_enabled)
+	if (!targets_is_empty(lost)) {
+		for (i = 0; i < sync->conf->sync_zones.count; i++)
+			withdraw(&sync->zones[i], lost);
+	}
+	if (!targets_is_empty(reconnected) || enabled != was_enabled)
 		wakeup_signal(&sync->wakeup);
 }
 
@@ -605,7 +613,7 @@ sync_note_poll(struct sync_zone *zone, size_t target, const uint8_t *response,
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	zone->polls[target].serial = serial;
 	zone->polls[target].start_us = start_us;
-	zone->polled |= targets_only(target);
+	zone->polled |= targets_only(target); /* targets_add() is not atomic */
 	(void)pthread_mutex_unlock(&zone->sync->lock);
 	wakeup_signal(&zone->sync->wakeup);
 }
@@ -654,7 +662,9 @@ sync_behind(const struct sync_zone *zone)
 	size_t t;
 
 	TARGETS_FOREACH (t, zone->targets) {
-		if (zone->status[t].state >= SYNC_BEHIND)
+		uint32_t state = zone->status[t].state;
+
+		if (state == SYNC_BEHIND || state == SYNC_FAILED)
 			targets_add(&behind, t);
 	}
 	return behind;
@@ -729,12 +739,12 @@ sync_reconnected_us(const struct sync *sync, size_t target)
 uint64_t
 sync_superseded_us(const struct sync_zone *zone, size_t target)
 {
-	/* Read first: a pass writes it last. */
-	uint64_t pass_us = zone->status[target].pass_us;
+	const struct sync_status *status = &zone->status[target];
+	uint64_t pass_us = status->pass_us;
 
-	if (zone->status[target].state != SYNC_IN_SYNC)
-		pass_us = 0;
-	return mono_max(pass_us, zone->status[target].superseded_us);
+	if (status->state != SYNC_IN_SYNC)
+		return status->superseded_us;
+	return mono_max(pass_us, status->superseded_us);
 }
 
 bool
