@@ -17,6 +17,7 @@
 #include <stdint.h>
 
 #define BATCH_MAX 512 /* names; a power of two */
+/* The time that a server should spend on the names of one batch. */
 #define BATCH_US 50000
 
 /* The size of the next batch, and the measurement of the previous one. */

@@ -19,13 +19,18 @@ struct change_log {
 
 /* Prepares the log for the session's zone. Returns false if out of memory. */
 bool change_log_init(struct change_log *log, const struct session *session);
-/* Frees what log points to. Accepts one that is only zeroed. */
+/* Frees what log points to. Accepts a log that is zeroed, but not prepared. */
 void change_log_free(struct change_log *log);
-/* Logs a record that was added to a target, or else removed from it. is_certain
- * is false if the target did not respond. */
+/*
+ * Logs a record that was added to a target, or else removed from it. A removal
+ * is always logged, in zone-file syntax (RFC 1035 5.1). With audit_log, either
+ * change also gets an audit line (ddns-mux(8), "Audit log"). is_certain is
+ * false if the target did not respond.
+ */
 void change_log_record(struct change_log *log, size_t target,
     const struct rr *rr, bool is_added, bool is_certain);
-/* Logs each edited RRset of a name, which is to be copied from the source. */
+/* Logs each edited RRset of a name, which is to be copied from the source
+ * (doc/design/SYNC.md 2, rule 6). */
 void change_log_edit(
     const struct change_log *log, const struct diff_name *name, size_t source);
 /* Passes a line of a struct audit to log_record(). arg is not used. */

@@ -17,6 +17,7 @@
 #include "lib/target/forward.h"
 #include "sync/rules/diff.h"
 
+/* The size of an error text in bytes, including the NUL. */
 #define SESSION_ERROR_SIZE 256
 /* Results of session_exchange() that are not RCODEs. */
 #define SESSION_FAILED (-1) /* an update may or may not have been applied */
@@ -34,18 +35,27 @@ struct session {
 	const struct conf *conf;
 	struct addr_table *addrs;
 	const struct name *zone;
+	/* The targets of session_begin() that have neither failed nor been
+	 * abandoned. */
 	target_set targets;
 	char errors[CONF_TARGETS_MAX][SESSION_ERROR_SIZE]; /* "": none */
-	unsigned
-	    timeout_max_ms; /* the caller may lower the targets' timeout_ms */
-	/* Another thread may clear bits to abort the work on those targets. */
+	/* An upper limit on each target's timeout_ms; the caller may set it. */
+	unsigned timeout_max_ms;
+	/* Another thread may remove targets, whose requests then fail. This set
+	 * is independent of the others. */
 	_Atomic target_set usable;
-	/* Unless NULL, decides whether to abandon the transfers that are
-	 * overdue by overdue_us. finished is the set of the other targets. */
+	/*
+	 * Unless NULL, decides whether to abandon the transfers that are
+	 * overdue by overdue_us. finished has the targets whose transfer is
+	 * complete.
+	 */
 	bool (*must_yield)(void *arg, uint64_t overdue_us, target_set finished);
+	/* The first argument of must_yield. */
 	void *arg;
-	/* The results of that, since session_begin(). */
+	/* Since session_begin(), must_yield was asked about a transfer. */
 	bool was_overdue;
+	/* The targets whose transfer was abandoned since session_begin(). None
+	 * of them is in "targets". */
 	target_set abandoned;
 	/* The last response; valid until the next call. */
 	const uint8_t *response;
@@ -69,41 +79,64 @@ void session_begin(
     struct session *session, const struct name *zone, target_set targets);
 /* Closes the connections. They are opened again on demand. */
 void session_disconnect(struct session *session);
-/* Records an error of a target, and removes it from session->targets. */
+/* Stores an error text for a target, closes its connection, and removes it from
+ * session->targets. Logs nothing. */
 void session_fail(struct session *session, size_t target, const char *fmt, ...)
     PRINTF_LIKE(3, 4);
 /* Sleeps, but returns early if none of session->targets is usable. */
 void session_sleep(struct session *session, uint64_t duration_us);
-/* Returns whether must_yield asks to end work that is not even overdue. */
+/* Returns whether other work is so urgent that session->must_yield asks to stop
+ * although nothing is overdue. Returns false without that callback. */
 bool session_delays_urgent_work(struct session *session);
 
-/* Starts a request: a SOA query, or an UPDATE to which the caller adds. */
+/*
+ * Starts the request for session_exchange(): an SOA query for the zone, or an
+ * UPDATE of the zone (RFC 2136 2), to which the caller adds records. The
+ * builder belongs to the session.
+ */
 struct builder *session_request(struct session *session, unsigned opcode);
-/* Returns whether a response's RCODE is accepted: it is authenticated, or is
- * REFUSED or NOTAUTH without a TSIG. Knot does not sign what its ACL denies,
- * and a forged refusal only causes a retry. No I/O. */
+/* Returns whether a response's RCODE is accepted: the response is authenticated
+ * (RFC 8945 5.4), or is REFUSED or NOTAUTH without a TSIG. No I/O. */
 bool session_accepts_response(const struct forward_response *response);
-/* Sends the session_request() and waits for the response, subject to
- * timeout_ms. Returns the RCODE, SESSION_FAILED or SESSION_TOO_LARGE. After an
- * unsigned response, response_len is 0. */
+/*
+ * Signs and sends the session_request(), and waits for the response, subject to
+ * timeout_ms. Returns the RCODE, and sets session->response. After an unsigned
+ * refusal, response_len is 0.
+ *
+ * Returns SESSION_TOO_LARGE if the request does not fit into a message. Returns
+ * SESSION_FAILED if the target is not in session->targets, or fails now: it is
+ * not usable, cannot be reached, times out or sends an invalid response, or the
+ * request cannot be signed.
+ */
 int session_exchange(struct session *session, size_t target);
-/* Queries a target's SOA record into *soa, which points into session->response,
- * and its serial. Returns false if that fails the target. */
+/*
+ * Queries a target's SOA record into *soa, which points into session->response,
+ * and its serial (RFC 1035 3.3.13). Returns false if session_exchange() fails,
+ * or if the response has no authoritative SOA record, which also fails the
+ * target.
+ */
 bool session_query_soa(
     struct session *session, size_t target, struct rr *soa, uint32_t *serial);
-/* Queries a target, and finds the first answer as msg_find_answer() does. *rr
- * points into session->response. */
+/*
+ * Queries a target, and finds the first answer as msg_find_answer() does. *rr
+ * points into session->response. Also returns MSG_ANSWER_FAILED if
+ * session_exchange() fails.
+ */
 enum msg_answer session_query(struct session *session, size_t target,
     const struct name *name, uint16_t type, struct rr *rr);
-/* Queries a target's marker. Returns false if it has no valid one. */
+/* Queries a target's marker (doc/design/SYNC.md 4). Returns false if the query
+ * fails, or the marker is missing or malformed. */
 bool session_query_marker(
     struct session *session, size_t target, struct marker *marker);
 /*
  * Transfers the zone from session->targets in parallel (RFC 5936), as the first
- * or the second transfer of diff, and ends that transfer. Sets diff->zone, and
- * diff->key unless diff has a baseline. Transfers are overdue after a second,
- * plus one per megabyte received. One that is abandoned leaves session->targets
- * without an error.
+ * or the second transfer of diff, and ends that transfer. Sets diff->zone. The
+ * first transfer also sets diff->key, unless diff has a baseline.
+ *
+ * A target fails if its transfer is refused, invalid, broken off, timed out or
+ * too large to compare, or if memory runs out. Transfers are overdue after a
+ * second, plus one per megabyte received (doc/design/SYNC.md 9). A target whose
+ * transfer is then abandoned moves to session->abandoned, without an error.
  */
 void session_transfer(struct session *session, struct diff *diff);
 /* Returns the serial in the last session_transfer() from one of

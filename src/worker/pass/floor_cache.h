@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * What the passes over each zone have seen: its lineage and floor
- * (sync/rules/version.h), and when it was last compared. Kept in shared memory
+ * (sync/rules/marker.h), and when it was last compared. Kept in shared memory
  * to survive reloads and worker crashes. No I/O. Threads: a zone's entry is
  * used by the worker that owns the zone.
  */
@@ -16,20 +16,22 @@
 #define FLOOR_CACHE_UNUSED 0 /* in floor_cache_zone.id */
 #define FLOOR_CACHE_NO_DIGEST 0 /* in floor_cache_zone.digest */
 
-/* Times are those of mono_us(). */
+/* What is remembered of one zone. Times are those of mono_us(); 0 is never. */
 struct floor_cache_zone {
-	_Atomic uint64_t id; /* keyed hash of its name; 0: unused */
+	_Atomic uint64_t id; /* keyed hash of its name, or FLOOR_CACHE_UNUSED */
 	/* Start of the last pass (worker/pass/pass.h) that compared all targets
 	 * and found nothing to repair, no marker to advance and no error. */
 	_Atomic uint64_t converged_us;
-	/* The last pass, if it found all targets in sync: its start, and a
-	 * digest of the targets with their serials and markers. Otherwise 0. */
-	_Atomic uint64_t compared_us, digest;
+	/* Start of the last pass if it found all targets in sync, or else 0. */
+	_Atomic uint64_t compared_us;
+	/* A digest of the targets with their serials and markers, if the last
+	 * pass found them all in sync. Otherwise FLOOR_CACHE_NO_DIGEST. */
+	_Atomic uint64_t digest;
 	_Atomic uint64_t changed_us; /* the last update or miss */
 	struct marker known; /* .lineage and .purged that passes have seen */
 };
 
-/* Zeroed before use, except for the key. */
+/* The table of all zones. Zeroed before use, except for the key. */
 struct floor_cache {
 	uint64_t key[2]; /* random */
 	struct floor_cache_zone zones[FLOOR_CACHE_ZONES];

@@ -2,8 +2,10 @@
 /*
  * One anti-entropy pass over a zone: compare the targets, repair those that are
  * behind, advance the markers, purge old stamps, and publish the result. Any
- * number of daemons may run passes at the same time. sync/rules/version.h
- * defines markers, stamps and lineage. Threads: the sync thread. A pass blocks.
+ * number of daemons may run passes at the same time. sync/rules/marker.h
+ * defines markers, lineage and the floor, and sync/rules/version.h stamps.
+ *
+ * Threads: the sync thread. A pass blocks.
  */
 #ifndef WORKER_PASS_PASS_H
 #define WORKER_PASS_PASS_H
@@ -20,8 +22,8 @@ struct pass_repairs {
 	size_t nnames, nremoved; /* names written; records removed */
 };
 
-/* What a pass leaves for the next one of its zone. Zeroed before the first;
- * then see pass_memory_init(). */
+/* What a pass leaves for the next one of its zone; see pass_memory_init(). The
+ * sets of targets are independent of each other. */
 struct pass_memory {
 	/* By target: the digest of an outdated marker, or of one name whose
 	 * repair was sent, or 0. The same digest again means no progress. */
@@ -39,17 +41,17 @@ struct pass_memory {
 	struct diff_baseline baseline; /* only with an edit source */
 };
 
-/* The caller sets the parameters and zeroes the rest. */
+/* One pass over a zone. The caller sets the parameters and zeroes the rest. */
 struct pass {
-	/* Parameters. */
-	/* After session_begin() with the targets that are up. */
+	/* Parameters. The caller has called session_begin() with the subset of
+	 * "targets" that is up. */
 	struct session *session;
-	target_set targets; /* bit i: target i serves the zone */
-	target_set enabled; /* those of them that are not disabled */
+	target_set targets; /* all that serve the zone */
+	target_set enabled; /* the subset that is not disabled */
 	struct sync_status *status; /* by target */
 	struct pass_memory *memory;
-	/* By target: when it may last have restarted. Another thread sets
-	 * it. */
+	/* By target: when it may last have restarted (mono_us). The worker's
+	 * main thread writes these times. */
 	const _Atomic uint64_t *reconnected_us;
 	struct problem_sink problems; /* gets the undone edits */
 	uint64_t start_us;
@@ -63,9 +65,13 @@ struct pass {
 
 /* Prepares zeroed memory for a zone with these targets. */
 void pass_memory_init(struct pass_memory *memory, target_set targets);
-/* Frees what it points to. */
+/* Frees what memory points to, but not the struct itself. */
 void pass_memory_free(struct pass_memory *memory);
-/* Runs the pass. Failures appear in the status and in the log. */
+/*
+ * Runs the pass (doc/design/SYNC.md 3), and sets its results. A target that
+ * cannot be read or repaired becomes SYNC_FAILED, with the cause in its status
+ * and in the log, and result.needs_retry is set.
+ */
 void pass_run(struct pass *pass);
 
 #endif

@@ -17,19 +17,32 @@ struct publish {
 	uint64_t start_us; /* of the pass */
 };
 
-/* Warns that these targets have no marker, and says what sync will do.
- * was_marked is true if an earlier pass has seen one in the zone. Returns
- * false, without a message, if it is not yet known whether the zone had one. */
+/*
+ * Warns that these targets have no marker, and says what sync will do
+ * (doc/design/SYNC.md 2, rule 8). was_marked is true if an earlier pass has
+ * seen a final marker in the zone. Returns false, without a message, if it is
+ * not yet known whether the zone had a marker.
+ */
 bool publish_unmarked(
     const struct publish *publish, target_set targets, bool was_marked);
-/* Shows, before the pass ends, that a target is being repaired. */
+/* Sets a target to SYNC_BEHIND before the pass ends, unless it is SYNC_FAILED.
+ * Logs nothing. */
 void publish_behind(const struct publish *publish, size_t target);
-/* Publishes that a target cannot be read or repaired. */
+/* Sets a target to SYNC_FAILED with error as its reason, and logs a warning if
+ * the reason has changed. */
 void publish_failure(
     const struct publish *publish, size_t target, const char *error);
-/* Publishes that a target's transfer was abandoned, unless more is known. */
+/*
+ * Gives an abandoned transfer as the reason why a target is unverified. Does
+ * nothing if the target is in another state, or has had conflicts in its last
+ * result.
+ */
 void publish_abandoned(const struct publish *publish, size_t target);
-/* Publishes the state of any other target, as plan_result() has returned it. */
+/*
+ * Publishes a target's state, as plan_result() has returned it, with a reason.
+ * Logs a changed reason, and a return to "in sync". state must not be
+ * SYNC_FAILED.
+ */
 void publish_state(
     const struct publish *publish, size_t target, enum sync_state state);
 

@@ -1,17 +1,20 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * When a zone's next pass (worker/pass/pass.h) is due, and which zone goes
- * first. A pass that repairs something is retried promptly and then with
- * backoff. Routine passes, which only look for changes, are limited to about 1
- * % of the time. So are those that a client can provoke, after a burst. No I/O.
- * Times are those of mono_us().
+ * first (doc/design/SYNC.md 9). A pass that repairs something is retried
+ * promptly and then with backoff. Routine passes, which only look for changes,
+ * are limited to about 1 % of the time. This "load limit" also applies to the
+ * passes that a client can provoke, after a burst.
+ *
+ * No I/O. Times are those of mono_us().
  */
 #ifndef WORKER_PASS_SCHEDULE_H
 #define WORKER_PASS_SCHEDULE_H
 
 #include "lib/conf/conf.h"
 
-/* The pause after a pass at most doubles, plus this. */
+/* The pause after a pass is at most twice the previous pause, plus this
+ * step. */
 #define SCHEDULE_PAUSE_STEP_US 5000000
 
 /* The history of one zone's passes. Zeroed, except for the first two fields. */
@@ -22,7 +25,7 @@ struct schedule {
 	uint64_t retry_us; /* earliest next pass for a miss or a retry */
 	uint64_t limit_us; /* the load limit on the next pass for a miss */
 	uint64_t pause_us; /* between passes, for the load limit */
-	uint64_t backoff_us;
+	uint64_t backoff_us; /* the part of the retry delay that doubles */
 	unsigned retries; /* consecutive passes that needed another one */
 	unsigned nabandoned; /* consecutive passes that abandoned a transfer */
 	unsigned nrepeats; /* passes for misses in close succession */
@@ -49,7 +52,7 @@ enum schedule_reason {
 	PASS_REQUESTED,
 	PASS_RECONNECTED,
 	PASS_UNFINISHED, /* a prompt retry */
-	PASS_RETRY, /* one with backoff, or after an abandoned transfer */
+	PASS_RETRY, /* a retry with backoff, or of an abandoned transfer */
 	PASS_MISSED,
 	PASS_SERIAL,
 	PASS_EDITS,
@@ -57,11 +60,11 @@ enum schedule_reason {
 	PASS_REASONS
 };
 
-/* The order among the zones that are due. The first four are urgent. */
+/* The order among the zones that are due: the lowest value goes first. */
 enum schedule_priority {
 	PRIORITY_CHANGED, /* the targets probably differ */
-	PRIORITY_UNVERIFIED,
-	PRIORITY_SLOW, /* either of those, but its last transfer was overdue */
+	PRIORITY_UNVERIFIED, /* urgent, but no change is known */
+	PRIORITY_SLOW, /* urgent, but its last transfer was overdue */
 	PRIORITY_REPEATED, /* a miss, but one of many in close succession */
 	PRIORITY_ROUTINE,
 	PRIORITY_BACKGROUND /* routine, and its last transfer was overdue */
@@ -77,10 +80,10 @@ struct schedule_next {
 
 /* What a pass means for the next one. */
 struct schedule_result {
-	bool needs_retry; /* another must verify a write, or retry a failure */
-	bool has_progress; /* which ends the backoff */
-	bool was_overdue; /* a transfer; see session_transfer() */
-	bool was_abandoned; /* that transfer; another pass has to repeat it */
+	bool needs_retry; /* a write must be verified, or a failure retried */
+	bool has_progress; /* a marker has advanced, or a version was written */
+	bool was_overdue; /* a transfer was slow; see session_transfer() */
+	bool was_abandoned; /* a transfer was given up, and must be repeated */
 	uint64_t transfer_us; /* time spent in zone transfers */
 };
 
@@ -88,7 +91,7 @@ struct schedule_result {
  * (RFC 1982): the target may have been restored, and is no longer in sync. */
 bool schedule_note_serial(
     struct schedule *schedule, size_t target, uint32_t serial);
-/* Returns when the next pass is due, and why. */
+/* Returns when the next pass is due, which may be in the past, and why. */
 struct schedule_next schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us);
 /* Returns a reason as a clause for the log. */
@@ -106,8 +109,11 @@ void schedule_end_pass(struct schedule *schedule,
 
 /* Returns whether a pass of this priority is more than a routine check. */
 bool schedule_is_urgent(enum schedule_priority priority);
-/* Returns whether a zone's transfer, which is overdue by overdue_us, is to be
- * abandoned for a pass that is due with this priority. */
+/*
+ * Returns whether the transfer of the schedule's zone, which is overdue by
+ * overdue_us, is to be abandoned for another zone's pass that is due with the
+ * priority "waiting".
+ */
 bool schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
     enum schedule_priority waiting);
 
