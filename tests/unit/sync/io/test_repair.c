@@ -270,6 +270,17 @@ test_lost_race_for_a_marker_is_no_failure(void **state)
 	assert_true(targets_contain(x.session.targets, STALE));
 }
 
+static void
+test_truncated_soa_is_not_written(void **state)
+{
+	struct rr soa = rr_of(&sync_zone, "c1");
+
+	(void)state;
+	set_up("");
+	assert_int_equal(
+	    repair_serial(&x.session, STALE, &soa, 1), RCODE_FORMERR);
+}
+
 int
 main(void)
 {
@@ -279,6 +290,7 @@ main(void)
 	    cmocka_unit_test(test_purge_is_guarded),
 	    cmocka_unit_test(test_marker_needs_the_permission_for_stamps),
 	    cmocka_unit_test(test_lost_race_for_a_marker_is_no_failure),
+	    cmocka_unit_test(test_truncated_soa_is_not_written),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -528,6 +528,22 @@ test_command_for_a_conflict_is_safe_to_paste(void **state)
 	assert_null(strstr(x.status[A].reason, "ddns-muxctl sync"));
 }
 
+static void
+test_only_a_loss_of_all_markers_is_a_warning(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	x.copies[A].marker = x.copies[B].marker = unmarked;
+	request_pass();
+	assert_int_equal(count_logged("creating them"), 1);
+
+	memset(&x.cache, 0, sizeof(x.cache));
+	start_worker();
+	request_pass();
+	assert_int_equal(count_logged("creating them"), 0);
+}
+
 int
 main(void)
 {
@@ -567,6 +583,7 @@ main(void)
 	    cmocka_unit_test(
 		test_failed_source_shows_that_edits_are_not_copied),
 	    cmocka_unit_test(test_command_for_a_conflict_is_safe_to_paste),
+	    cmocka_unit_test(test_only_a_loss_of_all_markers_is_a_warning),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
