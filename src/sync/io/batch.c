@@ -15,6 +15,12 @@ batch_init(struct batch *batch)
 static bool
 is_too_slow(const struct batch *batch, uint64_t took_us)
 {
+	/*
+	 * Knot's commit gets slower as an empty zone is filled, whatever the
+	 * size of the update. If that fixed cost counted, the batches would
+	 * shrink to one name, and stay there for the rest of the fill.
+	 * Test: test_size_follows_the_cost_of_the_names.
+	 */
 	if (batch->size > batch->previous_size)
 		return took_us > batch->previous_us + BATCH_US / 2;
 	return batch->previous_us > took_us + BATCH_US / 2;
@@ -23,6 +29,8 @@ is_too_slow(const struct batch *batch, uint64_t took_us)
 void
 batch_add_sample(struct batch *batch, uint64_t took_us)
 {
+	/* The size never stays the same, not even at a limit: two batches of
+	 * one size would say nothing about the cost of a name. */
 	bool must_shrink = batch->size == BATCH_MAX ||
 			   (batch->size > 1 && is_too_slow(batch, took_us));
 

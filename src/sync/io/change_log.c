@@ -33,8 +33,12 @@ change_log_emit(void *arg, const char *line)
 	log_record(line);
 }
 
-/* A repair can log faster than the log is read, so it lets the reader catch up.
- * It does not wait for a stalled reader, or when the worker is stopping. */
+/*
+ * A repair removes thousands of records, faster than the log is read. The log's
+ * queue would overflow, and drop the only remaining copy of those records. So
+ * let the reader catch up. A stalled reader does not count as congestion, and a
+ * worker that is stopping has no usable target, so neither blocks the thread.
+ */
 static void
 wait_for_reader(const struct session *session)
 {
@@ -44,8 +48,7 @@ wait_for_reader(const struct session *session)
 	}
 }
 
-/* Logs a record in zone-file syntax, a long one in several lines. "=" in a
- * string becomes \061, so that the data cannot pass for an audit line. */
+/* Logs a record in zone-file syntax, a long one in several lines. */
 static void
 log_removed(
     struct change_log *log, size_t target, const struct rr *rr, bool is_certain)
@@ -66,6 +69,13 @@ log_removed(
 		    session->conf->targets[target].name, event);
 		end = line.len + LOG_PART_LEN;
 		for (; *c != '\0' && line.len < end; c++) {
+			/*
+			 * A client puts a whole audit line into a TXT record,
+			 * which a pass later removes. A search of the log would
+			 * find that forged line, unless "=" is escaped. A DHCID
+			 * is base64, which an escape would make invalid.
+			 * Test: test_removed_record_forges_no_audit_line.
+			 */
 			if (*c == '=' && rr->type != TYPE_DHCID)
 				sbuf_add(&line, "\\061");
 			else

@@ -40,9 +40,20 @@ repair_marker(struct session *session, size_t target, const struct marker *old,
 
 	if (old != NULL)
 		metadata_add_marker(builder, MSG_PREREQ, session->zone, old);
+	/*
+	 * A server's policy lets our key write TXT records, but no CNAME. If it
+	 * got a marker, the zone would look ready, and then every update would
+	 * be refused for its stamp. So the marker needs both permissions.
+	 * Test: test_marker_needs_the_permission_for_stamps.
+	 */
 	metadata_add_permission_check(builder, session->zone);
 	metadata_add_marker(builder, MSG_UPDATE, session->zone, new);
 	rcode = session_exchange(session, target);
+	/*
+	 * Two muxes planned a marker, and the other wrote first. Our guard
+	 * fails, but the target is healthy, and must not be shown as failed.
+	 * Test: test_lost_race_for_a_marker_is_no_failure.
+	 */
 	if (!metadata_is_guard_rcode(rcode))
 		fail_permission(session, target, rcode);
 	return rcode == RCODE_NOERROR;
@@ -62,6 +73,11 @@ repair_serial(struct session *session, size_t target, const struct rr *soa,
 	name_read(&rr.rdata, &rname);
 	(void)rd_u32(&rr.rdata);
 	timers = rd_bytes(&rr.rdata, SOA_TIMERS_LEN);
+	/*
+	 * A faulty target has sent an SOA record that ends early, so there are
+	 * no timers to copy.
+	 * Test: test_truncated_soa_is_not_written.
+	 */
 	if (timers == NULL)
 		return RCODE_FORMERR;
 	wr_init(&writer, rdata, sizeof(rdata));
@@ -75,6 +91,7 @@ repair_serial(struct session *session, size_t target, const struct rr *soa,
 	return session_exchange(session, target);
 }
 
+/* Returns false once the target has failed, or its marker has changed. */
 static bool
 is_running(const struct repair *repair)
 {
@@ -108,7 +125,16 @@ begin_update(struct repair *repair)
 	struct builder *builder =
 	    session_request(repair->session, OPCODE_UPDATE);
 
-	/* Only ddns-muxctl writes to a target whose marker is invalid. */
+	/*
+	 * The target may be restored or wiped after the transfer. The plan is
+	 * then for other contents, and would give them versions that they do
+	 * not have. So each message requires the marker that was transferred.
+	 * Test: test_repair_of_a_name.
+	 *
+	 * No guard can match a malformed marker. A pass fails such a target,
+	 * but "ddns-muxctl sync" must be able to repair it.
+	 * Test: test_wrong_marker_is_replaced.
+	 */
 	if (repair->kind != REPAIR_PLAIN &&
 	    !targets_contain(repair->diff->bad_markers, repair->target))
 		metadata_add_marker(builder, MSG_PREREQ, repair->diff->zone,
@@ -127,8 +153,12 @@ add_stamp(struct repair *repair, struct builder *builder,
 		    builder, section, repair->diff->zone, &name->hash, stamp);
 }
 
-/* Lets client updates through, for half as long as the previous batch took, and
- * at most BATCH_US. Returns the time at which the next batch begins. */
+/*
+ * A server applies one update of a zone at a time. If the batches of a long
+ * repair followed each other at once, every client's update would wait behind
+ * one. So pause for half as long as the previous batch took, and at most
+ * BATCH_US. Returns the time at which the next batch begins.
+ */
 static uint64_t
 pause_before_batch(struct repair *repair)
 {
@@ -137,11 +167,17 @@ pause_before_batch(struct repair *repair)
 	return mono_us();
 }
 
-/* Chooses the next size. A write that fails can be much faster than one that is
- * applied, so its duration is of no use, and the batches start small again. */
+/* Chooses the size of the next batch. */
 static void
 end_batch(struct repair *repair, uint64_t start_us, bool is_applied)
 {
+	/*
+	 * Another mux has purged the same stamps first, so our guards fail at
+	 * once. Taken as samples, those quick failures would grow the batch to
+	 * BATCH_MAX, and the first one that is applied would hold up the
+	 * clients' updates. So start small again.
+	 * Test: test_failed_guards_do_not_enlarge_the_batches_of_a_purge.
+	 */
 	if (is_applied)
 		batch_add_sample(&repair->batch, mono_us() - start_us);
 	else
@@ -165,14 +201,22 @@ first_wanted(const struct repair *repair, const struct diff_record *rrset)
 	return rrset != end ? rrset : NULL;
 }
 
-/* Deletes the RRset as a whole: PowerDNS cannot delete by value what it stores
- * in another text form. */
+/*
+ * Deletes the RRset as a whole (RFC 2136 2.5.2). If an operator has loaded a
+ * record into PowerDNS in another text form, a deletion by value does not match
+ * it, and the old record would stay beside the new one.
+ */
 static void
 add_deletion(const struct repair *repair, struct builder *builder,
     const struct diff_record *rrset)
 {
 	struct rr rr;
 
+	/*
+	 * An empty server is being filled. A deletion before each new RRset
+	 * would change nothing, and deletions are slow in PowerDNS.
+	 * Test: test_repair_of_a_name, "new RRset".
+	 */
 	if (!targets_contain(diff_rrset_targets(rrset), repair->target))
 		return;
 	diff_record_read(rrset, &rr);
@@ -189,10 +233,23 @@ add_rrset(const struct repair *repair, struct builder *builder,
 	const struct diff_record *end = diff_next_rrset(rrset);
 	struct rr rr;
 
-	/* A CNAME replaces its predecessor (RFC 2136 3.4.2.2). */
+	/*
+	 * A client has changed a CNAME while the target was down. If one
+	 * message deleted the old CNAME and added the new, Knot would drop the
+	 * new one in a signed zone. No deletion is needed, because a CNAME
+	 * replaces its predecessor (RFC 2136 3.4.2.2).
+	 * Test: test_every_kind_of_missed_change_is_repaired.
+	 */
 	if (rrset->type != TYPE_CNAME || first_wanted(repair, rrset) == NULL)
 		add_deletion(repair, builder, rrset);
 	for (; rrset != end; rrset = rrset->next) {
+		/*
+		 * A client added a record with upper case in its RDATA, and
+		 * later deletes it by value. PowerDNS matches the case, so a
+		 * copy in lower case would survive that deletion.
+		 * Test:
+		 * test_repaired_record_in_mixed_case_can_be_deleted_by_value.
+		 */
 		diff_record_read_original(rrset, &rr);
 		if (targets_contain(rrset->wanted, repair->target))
 			builder_add(builder, MSG_UPDATE, &rr);
@@ -233,6 +290,12 @@ report_changes(const struct repair *repair, const struct diff_record *first,
 	bool is_certain = rcode == RCODE_NOERROR;
 	const struct diff_record *record;
 
+	/*
+	 * The target applies a repair, and its response is lost. The next pass
+	 * finds no difference, so this is the last chance to log the records
+	 * that were removed.
+	 * Test: test_repair_of_a_name, "no response".
+	 */
 	if (!is_certain && rcode != SESSION_FAILED)
 		return;
 	for (record = first; record != end; record = record->next) {
@@ -277,14 +340,26 @@ write_rrset(struct repair *repair, struct diff_name *name,
 		report_changes(repair, rrset, diff_next_rrset(rrset), rcode);
 	if (rcode != RCODE_NOERROR)
 		return rcode;
+	/*
+	 * More messages for this name follow. With the transferred stamp as
+	 * their guard, they would fail on our own write. And if another RRset
+	 * is refused, the next round must not write and log this one again.
+	 * Test: test_repair_of_a_name, "addition refused".
+	 */
 	name->guard = *stamp;
 	if (rrset != NULL)
 		mark_written(repair, rrset);
 	return rcode;
 }
 
-/* Knot ignores a CNAME that differs from the existing one only in its TTL, so
- * such a CNAME is deleted first. Returns the RCODE. */
+/*
+ * A client has changed only the TTL of a CNAME while the target was down. Knot
+ * ignores such a CNAME, but would accept its stamp, which leaves a conflict. So
+ * the old CNAME is deleted first, in a message of its own. The stamp stays as
+ * it is, so that the next pass finishes the repair if this one is interrupted.
+ * Returns the RCODE, which is NOERROR if there is no such CNAME.
+ * Test: test_repair_of_a_name, "TTL of a CNAME".
+ */
 static int
 prepare_cname(struct repair *repair, const struct diff_name *name,
     struct diff_record *rrset)
@@ -303,6 +378,11 @@ prepare_cname(struct repair *repair, const struct diff_name *name,
 		add_stamp(repair, builder, MSG_PREREQ, name, &name->guard);
 		add_deletion(repair, builder, rrset);
 		rcode = session_exchange(repair->session, repair->target);
+		/*
+		 * Log the removal now, since the addition may fail. Then forget
+		 * the record, or the addition would log it again.
+		 * Test: test_repair_of_a_name, "TTL of a CNAME".
+		 */
 		report_changes(repair, old, old->next, rcode);
 		if (rcode == RCODE_NOERROR)
 			targets_remove(&old->targets, repair->target);
@@ -310,6 +390,8 @@ prepare_cname(struct repair *repair, const struct diff_name *name,
 	return rcode;
 }
 
+/* Returns whether a write has failed for its contents, which includes
+ * SESSION_TOO_LARGE. A smaller part of it may then succeed. */
 static bool
 is_refusal(int rcode)
 {
@@ -334,11 +416,7 @@ describe_refusal(
 				    : "check the server's update policy");
 }
 
-/*
- * Returns whether a CNAME replaces other records, or is replaced. The order of
- * such changes matters, and in a signed zone Knot silently drops a CNAME if the
- * same message deletes a record of that name.
- */
+/* Returns whether a CNAME replaces other records, or is replaced. */
 static bool
 replaces_cname(const struct repair *repair, const struct diff_name *name)
 {
@@ -367,6 +445,13 @@ write_one(
 	struct stamp stamp = name->guard;
 	int rcode = prepare_cname(repair, name, rrset);
 
+	/*
+	 * The repair may end after this message. With the whole planned stamp,
+	 * the target would claim RRsets that it lacks. With the old stamp, it
+	 * would have new records at an old version. If the stamp is full, the
+	 * version follows in the name's last message.
+	 * Test: test_repair_of_a_name, "stamp refused".
+	 */
 	(void)version_raise(&stamp, rrset->type,
 	    version_of(&write_of(repair, name)->stamp, rrset->type));
 	if (rcode == RCODE_NOERROR)
@@ -391,6 +476,11 @@ write_each(struct repair *repair, struct diff_name *name, bool is_deletion)
 		if (!is_changed(repair, rrset) || is_deleted != is_deletion)
 			continue;
 		rcode = write_one(repair, name, rrset);
+		/*
+		 * A server refuses the same RRset in every pass. If that ended
+		 * the loop, it would never get the RRsets that sort after it.
+		 * Test: test_repair_of_a_name, "addition refused".
+		 */
 		if (is_refusal(rcode))
 			result = rcode;
 		else if (rcode != RCODE_NOERROR)
@@ -399,11 +489,7 @@ write_each(struct repair *repair, struct diff_name *name, bool is_deletion)
 	return result;
 }
 
-/*
- * Returns the name's new stamp without the versions of unwritten RRsets. ANY
- * would cover those too. A target that is being filled needs it for its marker,
- * and gets it if they have a higher version, on which it then stays behind.
- */
+/* Returns the name's new stamp without the versions of the refused RRsets. */
 static struct stamp
 accepted_versions(const struct repair *repair, struct diff_name *name)
 {
@@ -421,8 +507,22 @@ accepted_versions(const struct repair *repair, struct diff_name *name)
 
 		for (rrset = records_of(repair, name); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
+			/*
+			 * A client deleted the whole name, and the target
+			 * refuses to delete one RRset. With the version of ANY,
+			 * its old records would pass for the result of that
+			 * deletion, and the target for a holder.
+			 * Test: test_repair_of_a_name.
+			 */
 			bool is_covered =
 			    type == rrset->type || type == TYPE_ANY;
+			/*
+			 * But a new target that always refuses one RRset would
+			 * then never reach the floor at this name, and never
+			 * get its marker. It may have ANY once the RRset has a
+			 * higher version (doc/design/SYNC.md 2, rule 8).
+			 * Test: test_repair_of_a_name, "ANY for a fill".
+			 */
 			bool stays_behind =
 			    is_filling &&
 			    version_of(planned, rrset->type) > version;
@@ -445,10 +545,21 @@ accepted_versions(const struct repair *repair, struct diff_name *name)
 static int
 write_separately(struct repair *repair, struct diff_name *name)
 {
+	/*
+	 * A client has replaced a CNAME by an address. The server ignores the
+	 * address while it has the CNAME (RFC 2136 3.4.2.2), so delete first.
+	 * Test: test_repair_of_a_name, "CNAME to address".
+	 */
 	int rcode = write_each(repair, name, true), refusal = RCODE_NOERROR;
 	struct stamp stamp = write_of(repair, name)->stamp;
 
-	/* A server ignores what clashes with a CNAME, but accepts its stamp. */
+	/*
+	 * The server refuses to delete an address that a CNAME is to replace.
+	 * It would ignore the CNAME, but accept its stamp. Different records at
+	 * one version are a conflict that no pass repairs, so stop here.
+	 * Without a CNAME, the additions do not depend on the deletions.
+	 * Test: test_repair_of_a_name, "CNAME is blocked".
+	 */
 	if (is_refusal(rcode) && !replaces_cname(repair, name))
 		refusal = rcode;
 	else if (rcode != RCODE_NOERROR)
@@ -460,12 +571,24 @@ write_separately(struct repair *repair, struct diff_name *name)
 		return rcode;
 
 	if (refusal != RCODE_NOERROR) {
+		/*
+		 * A client has renewed an RRset with the same records, so only
+		 * its version is missing. The target must not stay behind on it
+		 * because it refuses another RRset. An unchanged stamp is not
+		 * written, or every retry would cost the server an update.
+		 * Test: test_repair_of_a_name, "other version".
+		 */
 		stamp = accepted_versions(repair, name);
 		if (!version_stamps_equal(&stamp, &name->guard))
 			(void)write_rrset(repair, name, NULL, &stamp);
 		return refusal;
 	}
 	rcode = write_rrset(repair, name, NULL, &stamp);
+	/*
+	 * This message has only the stamp, so a refusal concerns every name. No
+	 * RRset has described it, so the status would give no reason.
+	 * Test: test_repair_of_a_name, "stamp refused".
+	 */
 	if (is_refusal(rcode))
 		fail_permission(repair->session, repair->target, rcode);
 	return rcode;
@@ -482,6 +605,13 @@ count_result(struct repair *repair, struct diff_name *name, int rcode)
 		targets_add(&write_of(repair, name)->refused, repair->target);
 		repair->nrefused++;
 	} else if (metadata_is_guard_rcode(rcode) && !name->is_persistent) {
+		/*
+		 * Clients changed the name between the transfers, and again
+		 * before our write. It is busy, and a healthy target must not
+		 * be shown as behind for that. A name that differed throughout
+		 * does not count: its target really is behind.
+		 * Test: test_busy_name_is_not_behind.
+		 */
 		repair->noverlapped++;
 	}
 }
@@ -493,6 +623,11 @@ check_zone(struct repair *repair)
 {
 	int rcode;
 
+	/*
+	 * A batch with one busy name is halved several times. Another check for
+	 * each failing half would only add messages.
+	 * Test: test_failed_batch, "one stamp has changed".
+	 */
 	if (repair->kind == REPAIR_PLAIN || repair->is_checked)
 		return true;
 	metadata_add_permission_check(begin_update(repair), repair->diff->zone);
@@ -513,9 +648,19 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 	int rcode;
 	size_t i;
 
+	/*
+	 * No name was pending, or all were written separately. The message
+	 * would have only the marker's guard.
+	 * Test: test_repair_of_a_name, "other CNAME".
+	 */
 	if (count == 0 || !is_running(repair))
 		return;
 	for (i = 0; i < count; i++)
+		/*
+		 * A client updates a name after the transfer. Without a guard,
+		 * the repair would put the older records back over that update.
+		 * Test: test_repair_of_a_name.
+		 */
 		add_stamp(
 		    repair, builder, MSG_PREREQ, names[i], &names[i]->guard);
 	for (i = 0; i < count; i++) {
@@ -528,12 +673,27 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 		    &write_of(repair, names[i])->stamp);
 	}
 	rcode = session_exchange(repair->session, repair->target);
+	/*
+	 * Another mux has advanced the marker, or the server refuses our key.
+	 * Every batch would be halved down to single names, and all would fail.
+	 * Test: test_failed_batch, "marker has changed".
+	 */
 	if (is_error_response(rcode) && !check_zone(repair))
 		return;
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
+		/*
+		 * An UPDATE is atomic, so one name that is busy or refused
+		 * would keep the whole batch from being repaired.
+		 * Test: test_failed_batch, "one stamp has changed".
+		 */
 		write_batch(repair, names, count / 2);
 		write_batch(repair, names + count / 2, count - count / 2);
 	} else if (is_refusal(rcode)) {
+		/*
+		 * The server's policy allows A records, but no AAAA. A name
+		 * that has both must still get its A record.
+		 * Test: test_refused_rrset_does_not_hold_back_the_others.
+		 */
 		count_result(
 		    repair, names[0], write_separately(repair, names[0]));
 	} else {
@@ -552,6 +712,11 @@ write_round(struct repair *repair)
 	struct diff_name *batch[BATCH_MAX];
 	size_t next = 0, count, nwritten;
 
+	/*
+	 * A name that was refused in the last round may succeed in this one,
+	 * and must then not fail the target.
+	 * Test: test_failed_batch, "second round".
+	 */
 	repair->nrefused = repair->noverlapped = 0;
 	repair->has_progress = false;
 	batch_init(&repair->batch);
@@ -567,6 +732,14 @@ write_round(struct repair *repair)
 			if (!repair_is_pending(
 				write_of(repair, name), repair->target))
 				continue;
+			/*
+			 * A client has replaced an address by a CNAME, or the
+			 * reverse. A batch is in the order of the types, so the
+			 * addition may come first, and be ignored. In a signed
+			 * zone, Knot also drops a CNAME if the same message
+			 * deletes a record of that name.
+			 * Test: test_every_kind_of_missed_change_is_repaired.
+			 */
 			if (replaces_cname(repair, name))
 				count_result(repair, name,
 				    write_separately(repair, name));
@@ -595,8 +768,12 @@ repair_names(struct repair *repair)
 			(void)diff_stamp(
 			    repair->diff, name, repair->target, &name->guard);
 	}
-	/* One record can depend on another: BIND refuses an MX record until the
-	 * host has an address. */
+	/*
+	 * An empty BIND gets an MX record before the address of its host, and
+	 * refuses it. "ddns-muxctl sync" would fail, although the same write
+	 * succeeds now. So repeat for as long as something new is accepted.
+	 * Test: test_sync_from_fills_bind_although_an_mx_precedes_its_address.
+	 */
 	do
 		write_round(repair);
 	while (
@@ -624,14 +801,24 @@ repair_purge_batch(struct repair *repair)
 	start_us = pause_before_batch(repair);
 	expired = repair->diff->expired[repair->target] + repair->next_expired;
 	builder = begin_update(repair);
+	/*
+	 * A client updates one of these names after the transfer. Without a
+	 * guard we would delete its new stamp, and the update would lose its
+	 * version. After a failed guard, the batch is left to the next pass.
+	 * Test: test_purge_is_guarded.
+	 */
 	for (i = 0; i < count; i++)
 		metadata_add_stamp(builder, MSG_PREREQ, repair->diff->zone,
 		    &expired[i].hash, &expired[i].stamp);
 	for (i = 0; i < count; i++)
 		metadata_add_stamp(builder, MSG_UPDATE, repair->diff->zone,
 		    &expired[i].hash, &none);
-	/* After a failed guard, the batch is left to the next pass. */
 	rcode = session_exchange(repair->session, repair->target);
+	/*
+	 * The server's database fails each deletion. The stamps would
+	 * accumulate without a trace in the status or the log.
+	 * Test: test_purge_that_fails_is_reported.
+	 */
 	if (is_refusal(rcode))
 		fail_permission(repair->session, repair->target, rcode);
 	end_batch(repair, start_us, rcode == RCODE_NOERROR);

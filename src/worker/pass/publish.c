@@ -20,7 +20,11 @@ publish_unmarked(
 
 	name_text(publish->diff->zone, zone);
 	if (targets == publish->plan->targets) {
-		/* The same happens when sync is first enabled. */
+		/*
+		 * Either a tool has deleted all markers, or sync has just been
+		 * enabled. A new installation must not begin with a warning.
+		 * Test: test_only_a_loss_of_all_markers_is_a_warning.
+		 */
 		log_line(was_marked ? LEVEL_WARNING : LEVEL_NOTICE,
 		    "zone %s: no bookkeeping records at _ddns-mux on any name "
 		    "server: creating them; names that already differ may "
@@ -28,6 +32,11 @@ publish_unmarked(
 		    zone);
 		return true;
 	}
+	/*
+	 * Sync has just been enabled, and some target is down, or has got its
+	 * marker first. Nothing shows a loss, so the warning could be false.
+	 * Test: test_lost_marker_is_logged_when_it_is_certain.
+	 */
 	if (!was_marked && !marker_is_final(&publish->plan->copies.top))
 		return false;
 	TARGETS_FOREACH (t, targets)
@@ -54,8 +63,14 @@ outdated_text(const struct plan *plan, size_t t)
 	       "without them, run \"ddns-muxctl disable\"";
 }
 
-/* Adds a name as one word of a shell command. Clients choose names, so any
- * special character becomes \DDD (RFC 1035 5.1), within single quotes. */
+/*
+ * Adds a name as one word of a shell command. A client registers a name such as
+ * "$(reboot)", it gets into a conflict, and the operator pastes our command
+ * into a root shell. So any special character becomes \DDD (RFC 1035 5.1),
+ * within single quotes. So does a leading hyphen, which would look like an
+ * option.
+ * Test: test_command_for_a_conflict_is_safe_to_paste.
+ */
 static void
 add_argument(struct sbuf *command, const struct name *name)
 {
@@ -116,6 +131,11 @@ add_commands(const struct publish *publish, target_set sources,
 	sbuf_init(&commands, buf, text->cap - text->len);
 	TARGETS_FOREACH (t, sources)
 		add_command(publish, t, owner, &commands);
+	/*
+	 * A long name makes the text overflow. A command that is cut off before
+	 * its --name would replace the whole zone, so print all or none.
+	 * Test: test_command_for_a_conflict_is_safe_to_paste.
+	 */
 	sbuf_add(text, commands.truncated ? "; see \"ddns-muxctl compare\""
 					  : commands.text);
 }
@@ -177,20 +197,37 @@ describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 	size_t other;
 
 	name_text(&owner, name);
+	/*
+	 * Someone has damaged a stamp on this target. That is a conflict
+	 * without another side, so there is no difference to describe.
+	 * Test: test_invalid_version_is_reported_and_not_believed.
+	 */
 	if (finding->is_malformed) {
 		sbuf_addf(
 		    text, "%.140s has a malformed bookkeeping record", name);
 		add_commands(publish, targets_only(t), &owner, text);
 		return;
 	}
+	/* With three targets, several may differ from this one. The source is
+	 * preferred, since the operator makes edits there. */
 	other = targets_contain(finding->opponents, source)
 		    ? source
 		    : targets_first(finding->opponents);
 	assert(other < CONF_TARGETS_MAX);
+	/*
+	 * Both targets report this conflict. If each named itself first, the
+	 * log would seem to show two conflicts.
+	 * Test: test_conflict_has_one_text_on_both_sides.
+	 */
 	count = t < other ? describe_difference(publish, t, other, name, text)
 			  : describe_difference(publish, other, t, name, text);
 	if (finding->conflict->verdict == NAME_UNSTORABLE)
 		sbuf_add(text, " (a server cannot store the edit)");
+	/*
+	 * Without --name, the command replaces the whole zone, and deletes
+	 * whatever else has been edited on the other server by then.
+	 * Test: test_command_in_a_conflict_resolves_only_that_name.
+	 */
 	add_commands(publish, targets_only(t) | targets_only(other),
 	    count == 1 ? &owner : NULL, text);
 }
@@ -238,6 +275,11 @@ set_reason(const struct publish *publish, size_t t, const char *prefix,
 	struct sync_status *status = &publish->status[t];
 	char zone[NAME_TEXT_MAX];
 
+	/*
+	 * A failing target is retried every few seconds, and each pass would
+	 * repeat the warning.
+	 * Test: test_repeated_refusal_is_one_failure.
+	 */
 	if (reason[0] != '\0' &&
 	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
 		log_warn("zone %s: target %s: %s%s",
@@ -246,19 +288,26 @@ set_reason(const struct publish *publish, size_t t, const char *prefix,
 	strlcpy(status->reason, reason, sizeof(status->reason));
 }
 
-/* Ends a target's publication. Readers rely on pass_us being written last. */
+/* Ends a target's publication. */
 static void
 set_state(const struct publish *publish, size_t t, enum sync_state state)
 {
 	struct sync_status *status = &publish->status[t];
 	uint32_t conflicts = (uint32_t)publish->plan->findings[t].conflicts;
 
+	/*
+	 * A and B are in conflict, and B stops. A pass over A alone finds no
+	 * difference, but nothing is resolved, so the count must not fall.
+	 * Test: test_conflict_is_kept_while_one_side_is_down.
+	 */
 	if (conflicts > status->conflicts ||
 	    !plan_has_earlier_conflict(publish->plan, t))
 		status->conflicts = conflicts;
 	status->has_edit_right = t == publish->plan->edit_source &&
 				 publish->plan->edits->right == RIGHT_HELD;
 	status->state = state;
+	/* This comes last. "ddns-muxctl wait" could otherwise see the time of
+	 * this pass with the "in sync" of the previous one, and succeed. */
 	status->pass_us = publish->start_us;
 }
 
@@ -267,6 +316,11 @@ publish_behind(const struct publish *publish, size_t target)
 {
 	struct sync_status *status = &publish->status[target];
 
+	/*
+	 * A target refuses the same RRset in every pass. Its state would
+	 * alternate between "failed" and "behind", which needs no operator.
+	 * Test: test_repeated_refusal_is_one_failure.
+	 */
 	if (status->state == SYNC_FAILED)
 		return;
 	if (plan_is_outdated(publish->plan, target))
@@ -283,6 +337,12 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 
 	sbuf_init(&reason, buf, sizeof(buf));
 	sbuf_add(&reason, error);
+	/*
+	 * The source has lost its right to edit, and then refuses a write. The
+	 * error replaces the reason that would warn the operator against
+	 * editing it. If the source was not read, its right is not known.
+	 * Test: test_failed_source_shows_that_edits_are_not_copied.
+	 */
 	if (target == publish->plan->edit_source &&
 	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
@@ -296,8 +356,19 @@ publish_abandoned(const struct publish *publish, size_t target)
 {
 	const struct sync_status *status = &publish->status[target];
 
+	/*
+	 * A routine transfer was slow. That says nothing against an "in sync",
+	 * and must not replace the reason of a failure.
+	 * Test: test_abandoned_transfer_keeps_in_sync.
+	 */
 	if (sync_status_state(status) != SYNC_UNVERIFIED)
 		return;
+	/*
+	 * The operator has resolved a conflict, and runs "ddns-muxctl wait". If
+	 * this pass dated the target's result, the old conflict would seem to
+	 * have been found again, and the command would fail.
+	 * Test: test_abandoned_transfer_renews_no_conflict.
+	 */
 	if (status->conflicts > 0)
 		return;
 	set_reason(publish, target, "",
@@ -312,6 +383,14 @@ publish_state(
 {
 	struct sync_status *status = &publish->status[target];
 	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
+	/*
+	 * One server was restored, and the other is lost. Updates fail although
+	 * a server is up, and the operator must learn that "disable" ends this.
+	 * The copy then takes updates, but still needs a reason for being
+	 * behind.
+	 * Test:
+	 * test_outdated_server_takes_updates_once_the_lost_one_is_disabled.
+	 */
 	bool is_below_floor = !marker_covers(
 	    &publish->diff->markers[target], publish->plan->known.purged);
 	const char *prefix = "";
@@ -326,6 +405,12 @@ publish_state(
 	} else if (plan_is_outdated(publish->plan, target) || is_below_floor) {
 		sbuf_add(&reason, outdated_text(publish->plan, target));
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
+		/*
+		 * The other side of a conflict has stopped, so this pass cannot
+		 * describe it. Keep the text that has the name and the command.
+		 * It already says whether edits are copied.
+		 * Test: test_conflict_is_kept_while_one_side_is_down.
+		 */
 		is_repeated = true;
 		sbuf_addf(
 		    &reason, "%.*s", SYNC_REASON_SIZE - 1, status->reason);
@@ -335,6 +420,12 @@ publish_state(
 				  "be compared now");
 	} else if (publish->diff->newest[target] >
 		   VERSION_OF_MS(wall_ms() + SKEW_MAX_MS)) {
+		/*
+		 * The clock of some mux was ahead when it wrote. Its versions
+		 * are accepted, or updates would stop until that time. So only
+		 * this warning shows the wrong clock.
+		 * Test: test_all_clocks_ahead_for_a_while_do_no_harm.
+		 */
 		sbuf_add(&reason,
 		    "its bookkeeping records have times ahead of this host's "
 		    "clock; check the clock of each host that runs ddns-mux");
@@ -344,6 +435,11 @@ publish_state(
 	set_reason(publish, target, prefix, reason.text);
 
 	if (state == SYNC_IN_SYNC) {
+		/*
+		 * The target has missed another update during this pass. It
+		 * stays unverified, and the log must not say otherwise.
+		 * Test: test_miss_during_a_pass_is_not_logged_as_in_sync.
+		 */
 		if (sync_status_state(status) != SYNC_IN_SYNC &&
 		    status->missed_us < publish->start_us)
 			log_notice("zone %s: target %s: in sync",

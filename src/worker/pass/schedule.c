@@ -25,8 +25,8 @@
  * one that was abandoned. So even a slow one completes in the end. */
 #define ABANDON_TIMEOUT_US UINT64_C(1000000)
 #define ABANDON_DOUBLINGS_MAX 12
-/* So it delays a zone that has had this many passes for misses, each within
- * REPEAT_US of the previous pass: a client can provoke those. */
+/* An overdue transfer delays a zone in the same way once that zone has had this
+ * many passes for misses, each within REPEAT_US of the previous pass. */
 #define REPEATS_MAX 8
 #define REPEAT_US 300000000
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
@@ -64,11 +64,26 @@ static uint64_t
 due_us(const struct schedule *schedule,
     const struct schedule_triggers *triggers, enum schedule_reason reason)
 {
+	/*
+	 * A target returns, and its hints are being sent. A pass at once would
+	 * find those names different, and race with the hints to repair them.
+	 * Test: test_next_pass, "hints go first".
+	 */
 	uint64_t wait_us = triggers->has_hints ? HANDOFF_US : 0;
 
+	/*
+	 * The operator edits a zone without a new serial, and asks for a pass.
+	 * An omitted pass has not seen the edit, so pass_us does not count.
+	 * Test: test_omitted_pass_serves_no_request.
+	 */
 	if (reason == PASS_REQUESTED &&
 	    triggers->requested_us >= schedule->compared_us)
 		return triggers->requested_us + wait_us;
+	/*
+	 * A server closes its connections because it is stopping. A pass at
+	 * once would report it as failed, before a probe has found it down.
+	 * Test: test_next_pass, "reconnected".
+	 */
 	if (reason == PASS_RECONNECTED &&
 	    triggers->reconnected_us >= schedule->pass_us)
 		return triggers->reconnected_us +
@@ -77,13 +92,28 @@ due_us(const struct schedule *schedule,
 		return schedule->retry_us;
 	if (reason == PASS_RETRY && schedule->retries > 0)
 		return schedule->retry_us;
+	/*
+	 * A client keeps sending updates that the servers fail. Each is a miss,
+	 * so without limit_us the zone would be transferred without a pause.
+	 * Test: test_misses_stay_within_the_load_limit.
+	 */
 	if (reason == PASS_MISSED && triggers->missed_us >= schedule->pass_us)
 		return mono_max(schedule->retry_us, schedule->limit_us);
 	if (reason == PASS_SERIAL && schedule->has_new_serial)
 		return triggers->routine_us;
+	/*
+	 * A record is changed in the source's database, and the serial is not.
+	 * No poll shows that, so the edit would wait for up to an hour.
+	 * Test: test_next_pass, "edits".
+	 */
 	if (reason == PASS_EDITS && schedule->has_edit_source)
 		return mono_max(schedule->compared_us + EDIT_INTERVAL_US,
 		    triggers->routine_us);
+	/*
+	 * Only a pass makes a checkpoint, or finds a loss that has left the
+	 * serial alone. So even an idle zone needs one, whatever the load.
+	 * Test: test_next_pass, "idle".
+	 */
 	if (reason == PASS_PERIODIC)
 		return schedule->compared_us +
 		       mono_min(PASS_INTERVAL_US, KEEP_US);
@@ -97,11 +127,27 @@ priority(const struct schedule *schedule,
 	if (!reasons[reason].is_urgent)
 		return schedule->is_slow ? PRIORITY_BACKGROUND
 					 : PRIORITY_ROUTINE;
+	/*
+	 * A client's updates keep failing in this zone. If each miss made
+	 * another zone's overdue transfer give way at once, that client could
+	 * keep a large zone from ever being compared.
+	 * Test: test_repeated_misses_let_a_slow_transfer_finish.
+	 */
 	if (reason == PASS_MISSED && schedule->nrepeats == REPEATS_MAX &&
 	    triggers->missed_us < schedule->pass_us + REPEAT_US)
 		return PRIORITY_REPEATED;
+	/*
+	 * This zone's transfer has stalled, and probably will again. If it went
+	 * first, the healthy zones would wait until it is overdue once more.
+	 * Test: test_next_pass, "and slow".
+	 */
 	if (schedule->is_slow)
 		return PRIORITY_SLOW;
+	/*
+	 * After an outage, all zones are due. Those that were updated meanwhile
+	 * need a repair, and must not wait for the check of all the others.
+	 * Test: test_next_pass, "and updated".
+	 */
 	if (schedule->is_retry_prompt ||
 	    triggers->changed_us > schedule->compared_us)
 		return PRIORITY_CHANGED;
@@ -112,6 +158,11 @@ struct schedule_next
 schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us)
 {
+	/*
+	 * An update need not show in the serial at once. If there was one since
+	 * the last comparison, an omitted pass could hide that it was missed.
+	 * Test: test_next_pass, "and updated".
+	 */
 	struct schedule_next next = {.due_us = NEVER,
 	    .may_omit = triggers->changed_us < schedule->compared_us};
 	bool is_waiting = false;
@@ -120,11 +171,27 @@ schedule_next(const struct schedule *schedule,
 	for (reason = 0; reason < PASS_REASONS; reason++) {
 		uint64_t at_us = due_us(schedule, triggers, reason);
 
+		/*
+		 * Every reason that is due counts here, and not only the
+		 * winner. An omitted pass would leave such a reason due, and
+		 * the thread would spin without ever comparing the zone.
+		 * Test: test_next_pass, "idle".
+		 */
 		if (at_us <= now_us && reasons[reason].needs_transfer)
 			next.may_omit = false;
+		/*
+		 * A target that returns has also missed updates. That reason is
+		 * due at once, and would cancel the time left for the hints.
+		 * Test: test_next_pass, "hints go first".
+		 */
 		if (at_us >= next.due_us || is_waiting)
 			continue;
-		/* An earlier time does not make a pass less urgent. */
+		/*
+		 * A missed update has also changed the holder's serial, and
+		 * that reason is due first. If it replaced the miss, the repair
+		 * would wait among the routine passes.
+		 * Test: test_next_pass, "miss and an earlier serial".
+		 */
 		if (next.due_us == NEVER || !reasons[next.reason].is_urgent)
 			next.reason = reason;
 		next.due_us = at_us;
@@ -156,13 +223,29 @@ schedule_begin_pass(struct schedule *schedule,
 	    mono_max(BURST_US, BURST_PASSES * schedule->pause_us);
 
 	if (reason == PASS_REQUESTED || reason == PASS_RECONNECTED) {
+		/*
+		 * After a long failure, the operator corrects the server, and
+		 * restarts it or asks for a pass. The pass that verifies the
+		 * repair must not wait for the old backoff.
+		 * Test: test_request_ends_the_backoff.
+		 */
 		schedule->retries = 0;
 	} else if (triggers->missed_us >= schedule->pass_us) {
-		/* A token bucket, kept as the time at which it has a token. */
+		/*
+		 * A token bucket, kept as the time at which it has a token. An
+		 * occasional miss is thus repaired at once, and only a series
+		 * of them waits for the load limit.
+		 * Test: test_misses_stay_within_the_load_limit.
+		 */
 		schedule->limit_us =
 		    mono_max(schedule->limit_us + burst_us, now_us) +
 		    schedule->pause_us;
 		schedule->limit_us -= mono_min(burst_us, schedule->limit_us);
+		/*
+		 * The series has ended. One bad period must not lower the
+		 * priority of the zone's repairs for ever.
+		 * Test: test_repeated_misses_let_a_slow_transfer_finish.
+		 */
 		if (triggers->missed_us >= schedule->pass_us + REPEAT_US)
 			schedule->nrepeats = 0;
 		else if (schedule->nrepeats < REPEATS_MAX)
@@ -181,16 +264,35 @@ schedule_end_pass(struct schedule *schedule,
 	schedule->is_slow = result->was_overdue;
 	schedule->nabandoned =
 	    result->was_abandoned ? schedule->nabandoned + 1 : 0;
+	/*
+	 * A recovery takes several passes, each of which needs another. While
+	 * they advance, a backoff would only prolong it.
+	 * Test: test_retries_back_off_until_there_is_progress.
+	 */
 	if (result->has_progress || !needs_retry)
 		schedule->retries = 0;
 	if (needs_retry)
 		schedule->retries++;
+	/*
+	 * An abandoned transfer has to be repeated, but not promptly: it would
+	 * be urgent, and go before the routine pass to which it gave way.
+	 * Test: test_abandoned_transfer_is_repeated_last.
+	 */
 	schedule->is_retry_prompt =
 	    result->needs_retry && schedule->retries <= PROMPT_RETRIES;
 
-	/* A single transfer that stalled must not cause a long pause. */
+	/*
+	 * One transfer stalls for 10 s. The load limit alone would postpone the
+	 * next repair by 1,000 s, so the pause grows only step by step.
+	 * Test: test_pause_follows_the_transfer_time.
+	 */
 	schedule->pause_us = mono_min(LOAD_DIVISOR * result->transfer_us,
 	    2 * schedule->pause_us + SCHEDULE_PAUSE_STEP_US);
+	/*
+	 * A server refuses a record until an operator acts. Prompt retries
+	 * would transfer the zone many times per second for all that time.
+	 * Test: test_retries_back_off_until_there_is_progress.
+	 */
 	if (schedule->retries <= PROMPT_RETRIES)
 		schedule->backoff_us = RETRY_MIN_US;
 	else
@@ -213,7 +315,14 @@ schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
 	uint64_t doublings =
 	    mono_min(schedule->nabandoned, ABANDON_DOUBLINGS_MAX);
 
+	/*
+	 * One zone is always slow, and some routine pass is always due. Unless
+	 * each attempt gets more time, the slow zone is never compared.
+	 * Test: test_overdue_transfer_yields.
+	 */
 	if (waiting == PRIORITY_REPEATED || waiting == PRIORITY_ROUTINE)
 		return overdue_us >= ABANDON_TIMEOUT_US << doublings;
+	/* Two slow zones would abandon their transfers for each other in turn.
+	 * Test: test_overdue_transfer_yields. */
 	return waiting != PRIORITY_BACKGROUND;
 }

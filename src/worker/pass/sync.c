@@ -77,6 +77,8 @@ withdraw(struct sync_zone *zone, target_set targets)
 
 	TARGETS_FOREACH (t, withdrawn)
 		zone->status[t].missed_us = now_us;
+	/* A target that is down misses every update, and no pass can help it.
+	 * Each would wake the thread for nothing. */
 	if (targets_overlap(withdrawn, zone->sync->session->usable))
 		wakeup_signal(&zone->sync->wakeup);
 }
@@ -89,6 +91,12 @@ note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
 	struct sync_status *status = &zone->status[t];
 
+	/*
+	 * A poll shows that the target was restored. By the time of the pass,
+	 * updates may have brought its serial back up, with other contents than
+	 * its secondaries have. So remember the restore.
+	 * Test: test_restore_is_handled_after_the_serial_has_caught_up.
+	 */
 	if (sync_is_serial_lower(zone, t, serial)) {
 		targets_add(&zone->memory.rolled_back, t);
 		return;
@@ -97,17 +105,21 @@ note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 	status->has_serial = true;
 }
 
-/* A target whose serial has decreased is no longer in sync. */
+/* Notes a serial from a poll, or from the start of a pass. */
 static void
 note_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
+	/*
+	 * A target is restored while it runs, so no connection is lost. It
+	 * would stay "in sync", and serve queries, until a routine pass.
+	 * Test: test_restore_is_handled_after_the_serial_has_caught_up.
+	 */
 	if (!schedule_note_serial(&zone->schedule, t, serial))
 		sync_missed(zone, targets_only(t));
 	note_highest_serial(zone, t, serial);
 }
 
-/* Takes the serials from polls. One that began before a pass had read the
- * serials may be older than those, and would look like a restore. */
+/* Takes the serials that the main thread has polled. */
 static void
 take_polls(struct sync_zone *zone)
 {
@@ -117,6 +129,11 @@ take_polls(struct sync_zone *zone)
 		return;
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	TARGETS_FOREACH (t, zone->polled) {
+		/*
+		 * A poll reads serial 5, an update follows, and a pass reads 6
+		 * before we take the poll. The 5 would look like a restore.
+		 * Test: test_late_poll_is_no_restore.
+		 */
 		if (zone->polls[t].start_us > zone->serials_us)
 			note_serial(zone, t, zone->polls[t].serial);
 	}
@@ -136,6 +153,11 @@ read_serials(struct sync_zone *zone)
 
 	session_begin(session, zone->name, zone->targets & session->usable);
 	TARGETS_FOREACH (t, session->targets) {
+		/*
+		 * A server has lost the zone. The pass publishes that only at
+		 * its end, and queries must not go there in the meantime.
+		 * Test: test_failed_soa_query_withdraws_in_sync.
+		 */
 		if (session_query_soa(session, t, &soa, &serial))
 			note_serial(zone, t, serial);
 		else
@@ -159,6 +181,14 @@ digest_copies(const struct sync_zone *zone, const struct marker *markers)
 		const struct marker *marker = &markers[t];
 		char text[ADDR_TEXT_MAX];
 		size_t len = strlen(addr_text(&addr, text));
+		/*
+		 * A reload points a target at a clone with the same serial, or
+		 * changes sync_edits_from. If the pass were omitted, a server
+		 * that was never compared would be in sync, or the new source
+		 * would be shown with a right that it does not have.
+		 * Test: test_new_address_needs_a_transfer.
+		 * Test: test_new_source_needs_a_transfer.
+		 */
 		uint64_t fields[] = {
 		    siphash(zone->sync->cache->key, (const uint8_t *)text, len),
 		    zone->schedule.serials[t], marker->lineage, marker->synced,
@@ -180,6 +210,7 @@ is_unchanged(struct sync_zone *zone)
 	struct session *session = zone->sync->session;
 	size_t t;
 
+	/* No match is possible then, so save the queries. */
 	if (zone->cached->digest == FLOOR_CACHE_NO_DIGEST ||
 	    session->targets != zone->targets)
 		return false;
@@ -187,6 +218,11 @@ is_unchanged(struct sync_zone *zone)
 		if (!session_query_marker(session, t, &markers[t]))
 			return false;
 	}
+	/*
+	 * A server was edited or restored while it was down. Its serial or its
+	 * marker shows that, and it must not be declared in sync.
+	 * Test: test_pass, "new serial".
+	 */
 	return digest_copies(zone, markers) == zone->cached->digest;
 }
 
@@ -206,15 +242,34 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 			    "zone %s: target %s: in sync, as it is unchanged",
 			    name_text(zone->name, zone_text),
 			    zone->sync->conf->targets[t].name);
-		/* A source is in sync only with the right to edit. */
+		/*
+		 * After a reload the status is blank, and would say that edits
+		 * are not copied. The last pass found the source in sync, which
+		 * it is only with the right to edit.
+		 * Test: test_reload_renews_the_last_result.
+		 */
 		zone->status[t].has_edit_right = t == source;
 		zone->status[t].state = SYNC_IN_SYNC;
+		/*
+		 * An edit need not change the serial. "ddns-muxctl wait" reads
+		 * pass_us, and would take a later time for a comparison that
+		 * has seen the edit.
+		 * Test: test_reload_renews_the_last_result.
+		 */
 		zone->status[t].pass_us = zone->schedule.compared_us;
 		zone->status[t].unchanged_us = start_us;
+		/*
+		 * Without this, the source would pass for restored after each
+		 * reload. A second edit that deletes the stamp of the first
+		 * would then be undone (doc/design/SYNC.md 2, rule 6).
+		 * Test: test_second_edit_survives_after_an_omitted_pass.
+		 */
 		zone->memory.uninterrupted_us[t] = start_us;
 	}
 }
 
+/* Returns whether this pass has found all targets in sync, without a
+ * warning. */
 static bool
 has_nothing_to_report(const struct sync_zone *zone, const struct pass *pass)
 {
@@ -237,9 +292,20 @@ store_results(struct sync_zone *zone, const struct pass *pass)
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	zone->cached->known = pass->known;
 	(void)pthread_mutex_unlock(&zone->sync->lock);
+	/*
+	 * B has missed an update, and is down, or its repair is not verified
+	 * yet. If the zone counted as converged, the update path would ignore
+	 * the version that it remembers, and B alone could give the name away.
+	 * Test: test_unfinished_repair_settles_nothing.
+	 */
 	if (!pass->is_complete || pass->result.needs_retry)
 		return;
 	zone->cached->converged_us = pass->start_us;
+	/*
+	 * A pass finds a conflict, and a target then reconnects with the same
+	 * serial. With a digest, omit_pass() would declare all targets in sync.
+	 * Test: test_conflict_is_not_ended_by_an_omitted_pass.
+	 */
 	if (has_nothing_to_report(zone, pass)) {
 		zone->cached->compared_us = pass->start_us;
 		zone->cached->digest = digest_copies(zone, pass->markers);
@@ -296,6 +362,7 @@ run_pass(struct sync_zone *zone)
 	    find_triggers(zone, zone->targets & sync->session->usable);
 	struct schedule_next next =
 	    schedule_next(&zone->schedule, &triggers, pass.start_us);
+	/* Only sync_request_limited() has asked for this pass. */
 	bool is_limited = sync->served_us >= zone->schedule.compared_us &&
 			  sync->requested_us < zone->schedule.compared_us;
 	char zone_text[NAME_TEXT_MAX];
@@ -303,6 +370,11 @@ run_pass(struct sync_zone *zone)
 
 	sync->priority = next.priority;
 	read_serials(zone);
+	/*
+	 * A reload or a lost connection makes every zone unverified. Most have
+	 * not changed, and their transfers would delay those that have.
+	 * Test: test_pass, "omitted".
+	 */
 	is_omitted = next.may_omit && is_unchanged(zone);
 	log_debug("zone %s: pass due: %s%s", name_text(zone->name, zone_text),
 	    schedule_reason_text(next.reason),
@@ -311,6 +383,11 @@ run_pass(struct sync_zone *zone)
 		omit_pass(zone, pass.start_us);
 		return;
 	}
+	/*
+	 * This pass may find an edit that has left the serial as it was. The
+	 * old digest would still match, and later bring "in sync" back.
+	 * Test: test_conflict_is_not_ended_by_an_omitted_pass.
+	 */
 	zone->cached->compared_us = 0;
 	zone->cached->digest = FLOOR_CACHE_NO_DIGEST;
 	schedule_begin_pass(
@@ -318,8 +395,18 @@ run_pass(struct sync_zone *zone)
 	pass_run(&pass);
 	store_results(zone, &pass);
 	schedule_end_pass(&zone->schedule, &pass.result, mono_us());
+	/*
+	 * A zone that keeps failing has its own backoff. If each of its retries
+	 * began the common pause again, it would put off the routine passes of
+	 * all other zones, and so the copying of their edits.
+	 */
 	if (!pass.result.needs_retry && !pass.result.was_abandoned)
 		sync->routine_us = mono_us() + zone->schedule.pause_us;
+	/*
+	 * A user with read-only access runs "ddns-muxctl wait" in a loop. The
+	 * servers would transfer all zones without a pause.
+	 * Test: test_read_only_waits_do_not_exceed_the_load_limit.
+	 */
 	if (is_limited)
 		sync->serve_us = mono_max(sync->serve_us, mono_us()) +
 				 zone->schedule.pause_us;
@@ -333,6 +420,11 @@ precedes(const struct sync_zone *a, struct schedule_next a_next,
 	/* enum schedule_priority is declared in this order. */
 	if (a_next.priority != b_next.priority)
 		return a_next.priority < b_next.priority;
+	/*
+	 * If the first zone is due again after each of its passes, the order of
+	 * the configuration would starve the others.
+	 * Test: test_zones_take_turns.
+	 */
 	return a->schedule.pass_us < b->schedule.pass_us;
 }
 
@@ -344,6 +436,8 @@ next_zone(struct sync *sync, struct schedule_next *first)
 	uint64_t now_us = mono_us(), later_us = UINT64_MAX;
 	struct sync_zone *zone, *found = NULL;
 
+	/* A read-only user's request waits for the pause that run_pass() has
+	 * set after the previous one. */
 	if (sync->limited_us > sync->served_us && now_us >= sync->serve_us)
 		sync->served_us = sync->limited_us;
 	else if (sync->limited_us > sync->served_us)
@@ -354,6 +448,11 @@ next_zone(struct sync *sync, struct schedule_next *first)
 		struct schedule_triggers triggers;
 		struct schedule_next next;
 
+		/*
+		 * must_yield() calls this during a pass. If the running zone is
+		 * due again, it would abandon its transfer only to repeat it.
+		 * Test: test_transfer_yields_only_if_that_helps.
+		 */
 		if (targets_is_empty(usable) || zone == sync->running)
 			continue;
 		take_polls(zone);
@@ -380,14 +479,29 @@ must_yield(void *arg, uint64_t overdue_us, target_set finished)
 	struct sync *sync = arg;
 	const struct sync_zone *zone = sync->running;
 	struct schedule_triggers own = find_triggers(zone, finished);
+	/*
+	 * A routine pass is running when the operator asks for one, or when a
+	 * target misses an update. The urgent pass cannot begin until it ends.
+	 * Test: test_transfer_yields_only_if_that_helps.
+	 */
 	bool has_new_trigger = own.requested_us >= zone->schedule.pass_us ||
 			       own.missed_us >= zone->schedule.pass_us ||
 			       own.reconnected_us >= zone->schedule.pass_us;
 	bool is_urgent = schedule_is_urgent(sync->priority) || has_new_trigger;
 	struct schedule_next next;
 
+	/*
+	 * The transfer of C stalls, while B lacks an update that A has. Those
+	 * two need not wait for C. One target alone has nobody to repair.
+	 * Test: test_transfer_yields_only_if_that_helps.
+	 */
 	if (targets_count(finished) > 1 && is_urgent)
 		return true;
+	/*
+	 * One server stalls in the transfer of this zone. The thread runs one
+	 * pass at a time, so the other zones would wait for the timeout.
+	 * Test: test_stalled_transfers_do_not_delay_other_zones.
+	 */
 	return next_zone(sync, &next) != NULL &&
 	       schedule_must_yield(&zone->schedule, overdue_us, next.priority);
 }
@@ -400,6 +514,10 @@ run_thread(void *arg)
 	struct schedule_next next;
 
 	while (!sync->wakeup.is_stopping) {
+		/*
+		 * Announce the wait before looking for work. A miss that came
+		 * between next_zone() and the poll would otherwise not wake us.
+		 */
 		wakeup_begin_wait(&sync->wakeup);
 		sync->running = next_zone(sync, &next);
 		if (sync->running == NULL) {
@@ -452,6 +570,11 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		    floor_cache_find_zone(cache, zone->name, &zone->spare);
 		zone->schedule.has_edit_source =
 		    conf_edit_source(conf, zone->name) != TARGET_NONE;
+		/*
+		 * After a reload, a zone that seemed never to have been
+		 * compared would be transferred, even if it is unchanged.
+		 * Test: test_reload_renews_the_last_result.
+		 */
 		zone->schedule.compared_us = zone->cached->compared_us;
 		zone->status = table + i * conf->ntargets;
 		if (route_shard(zone->name, conf->workers) == worker)
@@ -459,9 +582,18 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		pass_memory_init(&zone->memory, zone->targets);
 		TARGETS_FOREACH (t, zone->targets) {
 			sync->nzones[t]++;
+			/*
+			 * The hints of a crashed worker are gone, but their
+			 * count is in shared memory, and would never reach 0.
+			 * Test: test_new_worker_trusts_no_crashed_one.
+			 */
 			zone->status[t].hints = 0;
 		}
-		/* A previous worker may have crashed with updates in flight. */
+		/*
+		 * The previous worker may have crashed after it had sent an
+		 * update to only one target. Its "in sync" would still stand.
+		 * Test: test_new_worker_trusts_no_crashed_one.
+		 */
 		withdraw(zone, zone->targets);
 	}
 	return sync;
@@ -490,6 +622,8 @@ sync_free(struct sync *sync)
 	if (sync == NULL)
 		return;
 	if (sync->session != NULL && sync->thread.is_running) {
+		/* This aborts a running pass, for which the next generation of
+		 * workers would otherwise have to wait. */
 		sync->session->usable = TARGETS_EMPTY;
 		wakeup_stop(&sync->wakeup);
 		thread_join(&sync->thread);
@@ -516,16 +650,27 @@ sync_set_targets(
 	was_enabled = atomic_exchange(&sync->enabled, enabled);
 	previous = atomic_exchange(&sync->session->usable, usable);
 	lost = targets_without(previous, usable);
-	/* A server that closes connections all the time has a short idle
-	 * timeout. Its restarts are detected only by a probe that fails. */
+	/*
+	 * A server is restored and restarted between two probes. Only its
+	 * closed connection shows that, and it would go on serving queries. But
+	 * a server with a short idle timeout closes connections all the time,
+	 * and each would cause a pass. So only the first one counts, and such a
+	 * server's restarts are detected only by a probe that fails.
+	 * Test: test_idle_timeout_is_no_restart.
+	 */
 	TARGETS_FOREACH (i, closed) {
 		if (mono_us() >= sync->closing_until_us[i])
 			targets_add(&lost, i);
 		sync->closing_until_us[i] = mono_us() + CLOSING_US;
 	}
 	reconnected = (lost & usable) | targets_without(usable, previous);
-	/* Which targets are enabled decides which copies count as current. That
-	 * needs a pass as well, but the other targets stay verified. */
+	/*
+	 * The operator disables a lost target, so that a restored one takes
+	 * updates. Only a pass shows that in the status. The other targets do
+	 * not count as reconnected: the source would pass for restored, and a
+	 * second edit would be undone.
+	 * Test: test_disabling_a_target_causes_a_pass.
+	 */
 	if (enabled != was_enabled)
 		sync->enabled_us = mono_us();
 	TARGETS_FOREACH (i, reconnected)
@@ -550,6 +695,12 @@ sync_target_replaced(struct sync *sync, size_t target)
 		sync_missed(zone, targets_only(target));
 		if (!targets_contain(zone->targets, target))
 			continue;
+		/*
+		 * The host name now leads to a new, perhaps empty server. With
+		 * the old server's past, queries would prefer it as once in
+		 * sync, and its lower serial would be raised as if restored.
+		 * Test: test_replaced_target_has_no_past.
+		 */
 		zone->status[target].verified_s = 0;
 		zone->status[target].has_serial = false;
 	}
@@ -558,6 +709,8 @@ sync_target_replaced(struct sync *sync, size_t target)
 void
 sync_request(struct sync *sync, uint64_t since_us)
 {
+	/* The parent repeats its last request with every change of the live
+	 * settings. */
 	if (since_us <= sync->requested_us)
 		return;
 	sync->requested_us = since_us;
@@ -606,6 +759,11 @@ sync_note_poll(struct sync_zone *zone, size_t target, const uint8_t *response,
 	uint32_t serial;
 	struct rr soa;
 
+	/*
+	 * The zone was deleted on a server that is still up. There is no serial
+	 * that could change, so the target would stay "in sync".
+	 * Test: test_poll_without_soa_withdraws_in_sync.
+	 */
 	if (!msg_find_soa(response, len, &soa, &serial)) {
 		sync_missed(zone, targets_only(target));
 		return;
@@ -623,6 +781,11 @@ sync_find(struct sync *sync, const struct name *zone)
 {
 	const struct name *found = zone_set_find(&sync->conf->sync_zones, zone);
 
+	/*
+	 * zone_set_find() also finds a parent. An update of a child zone that
+	 * is not synced must not get guards and stamps.
+	 * Test: test_child_of_a_synced_zone_is_not_synced.
+	 */
 	if (found == NULL || found->len != zone->len)
 		return NULL;
 	return &sync->zones[found - sync->conf->sync_zones.names];
@@ -631,8 +794,15 @@ sync_find(struct sync *sync, const struct name *zone)
 void
 sync_missed(struct sync_zone *zone, target_set targets)
 {
+	/*
+	 * The update path also calls this when no target has missed anything,
+	 * as for a rejected update. That must not cost a transfer later.
+	 * Test: test_update_that_nobody_missed_is_no_change.
+	 */
 	if (targets_is_empty(targets))
 		return;
+	/* The serials need not show the miss, so the pass must not be omitted.
+	 * Test: test_pass, "repair". */
 	zone->cached->changed_us = mono_us();
 	withdraw(zone, targets);
 }
@@ -640,6 +810,11 @@ sync_missed(struct sync_zone *zone, target_set targets)
 void
 sync_missed_at(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
+	/*
+	 * A hint from before the last pass fails after a newer miss. Its time
+	 * would hide that miss, and make the target "in sync" again.
+	 * Test: test_old_hint_does_not_hide_a_new_miss.
+	 */
 	if (at_us > zone->status[target].missed_us)
 		zone->status[target].missed_us = at_us;
 	wakeup_signal(&zone->sync->wakeup);
@@ -650,6 +825,11 @@ sync_applied(struct sync_zone *zone, target_set targets)
 {
 	size_t t;
 
+	/*
+	 * A server may keep its serial after an update, or answer from a cache.
+	 * Equal serials then prove nothing, so the next pass has to transfer.
+	 * Test: test_update_needs_a_transfer_whatever_the_serial.
+	 */
 	zone->cached->changed_us = mono_us();
 	TARGETS_FOREACH (t, targets_without(zone->targets, targets))
 		zone->status[t].missed_updates++;
@@ -700,11 +880,16 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 	uint32_t missed = status->missed_updates;
 
 	status->repaired++;
-	/* A pass may have reset the count meanwhile. */
+	/*
+	 * A pass has reset the count while the hint was queued, or does so just
+	 * now. A plain decrement would show four billion missed updates.
+	 * Test: test_pass_resets_the_missed_updates.
+	 */
 	if (missed > 0)
 		(void)atomic_compare_exchange_strong(
 		    &status->missed_updates, &missed, missed - 1);
-	/* A pass may be waiting for the last hint. */
+	/* A target has returned, and its pass leaves a second for the hints.
+	 * Without a wakeup, it would stay unverified for all of that second. */
 	if (--status->hints == 0 && status->missed_us >= status->pass_us)
 		wakeup_signal(&zone->sync->wakeup);
 }
@@ -712,6 +897,8 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 void
 sync_hint_failed(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
+	/* The miss comes first. A pass that looked in between would otherwise
+	 * see neither a hint nor a miss, and take the target for verified. */
 	sync_missed_at(zone, target, at_us);
 	zone->status[target].hints--;
 	wakeup_signal(&zone->sync->wakeup);
@@ -740,8 +927,18 @@ uint64_t
 sync_superseded_us(const struct sync_zone *zone, size_t target)
 {
 	const struct sync_status *status = &zone->status[target];
+	/*
+	 * Read the time before the state, as a pass writes it last. We could
+	 * otherwise combine an old "in sync" with the time of a pass that has
+	 * just found the target behind.
+	 */
 	uint64_t pass_us = status->pass_us;
 
+	/*
+	 * A pass has ended without bringing the target in sync. The hints may
+	 * be the only way in which it can still get those writes.
+	 * Test: test_unfinished_repair_settles_nothing.
+	 */
 	if (status->state != SYNC_IN_SYNC)
 		return status->superseded_us;
 	return mono_max(pass_us, status->superseded_us);
