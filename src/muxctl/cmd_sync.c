@@ -277,7 +277,8 @@ attempt(struct run *run, bool may_write)
 	for (i = 0; i < run->diff.count; i++)
 		reconcile_name(&run->plan, &run->diff, &run->diff.names[i],
 		    wall_ms(), arc4random());
-	is_equal = run->plan.nnames == 0 && run->plan.wrong_markers == 0;
+	is_equal =
+	    run->plan.nnames == 0 && targets_is_empty(run->plan.wrong_markers);
 	if (run->is_json)
 		return print_json(run, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {

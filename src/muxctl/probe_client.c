@@ -64,7 +64,7 @@ probe_client_wait(struct probe_client *client)
 		(void)target_test_and_clear_lost(client->target);
 		wakeup_begin_wait(&client->wakeup);
 		if (!target_has_result(client->target))
-			sock_poll(&pfd, 1, UINT64_MAX);
+			sock_poll(&pfd, 1, MONO_NEVER);
 		wakeup_end_wait(&client->wakeup, pfd.revents != 0);
 	}
 	client->response_len = result.response_len;

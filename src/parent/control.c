@@ -191,7 +191,7 @@ control_handle_events(
 uint64_t
 control_tick(struct control *control)
 {
-	uint64_t now = mono_us(), due = UINT64_MAX;
+	uint64_t now = mono_us(), due = MONO_NEVER;
 	size_t i;
 
 	if (now < control->accept_after_us)

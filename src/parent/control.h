@@ -88,7 +88,7 @@ void control_prepare_poll(
 void control_handle_events(
     struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX]);
 /* Ends the connections that have timed out. Returns when the parent's loop must
- * run again (mono_us), or UINT64_MAX. */
+ * run again (mono_us), or MONO_NEVER. */
 uint64_t control_tick(struct control *control);
 
 /* Returns whether the peer is root or the service user. Other peers have

@@ -87,7 +87,7 @@ monitor_reset(struct monitor *monitor, target_set targets)
 		if (!targets_contain(targets, t))
 			continue;
 		set_health(monitor, t, PROBE_CHECKING, NULL);
-		monitor->states[t].unanswered_us = UINT64_MAX;
+		monitor->states[t].unanswered_us = MONO_NEVER;
 		monitor->states[t].round_us = 0;
 	}
 	monitor_request_check(monitor, targets);
@@ -101,7 +101,7 @@ monitor_note_result(
 
 	if (result->received.kind != FORWARD_NO_RESPONSE) {
 		targets_remove(&monitor->unreachable, target);
-		monitored->unanswered_us = UINT64_MAX;
+		monitored->unanswered_us = MONO_NEVER;
 		if (monitored->health.state == PROBE_DOWN)
 			monitor_reset(monitor, targets_only(target));
 	} else if (result->is_unreachable) {
@@ -330,7 +330,7 @@ run_poll(struct monitor *monitor, size_t t, uint64_t now_us)
 	struct zone_health *zone;
 
 	if (job->is_busy)
-		return UINT64_MAX;
+		return MONO_NEVER;
 	if (now_us < monitored->poll_us)
 		return monitored->poll_us;
 	zone = next_zone(monitor, t, &monitored->next_polled,
@@ -338,7 +338,7 @@ run_poll(struct monitor *monitor, size_t t, uint64_t now_us)
 	monitored->poll_us = now_us + poll_interval_us(monitor, t);
 	monitored->unanswered_us = mono_min(monitored->unanswered_us, now_us);
 	start_job(monitor, job, t, zone, now_us);
-	return UINT64_MAX;
+	return MONO_NEVER;
 }
 
 /* Declares a target down after timeout_ms of silence. A poll can take longer,
@@ -360,17 +360,17 @@ detect_silence(struct monitor *monitor, size_t t, uint64_t now_us)
 	 */
 	if (target_last_invalid_us(monitor->targets[t]) >
 	    monitored->unanswered_us)
-		monitored->unanswered_us = UINT64_MAX;
-	if (monitored->unanswered_us == UINT64_MAX ||
+		monitored->unanswered_us = MONO_NEVER;
+	if (monitored->unanswered_us == MONO_NEVER ||
 	    monitored->health.state == PROBE_DOWN)
-		return UINT64_MAX;
+		return MONO_NEVER;
 	if (now_us < monitored->unanswered_us + timeout_us)
 		return monitored->unanswered_us + timeout_us;
 	if (job->is_busy)
 		job->result.steps[PROBE_QUERY] = (struct probe_step){
 		    .is_done = true, .cause = TSTAT_TIMEOUT};
 	set_health(monitor, t, PROBE_DOWN, job);
-	return UINT64_MAX;
+	return MONO_NEVER;
 }
 
 static void
@@ -445,7 +445,7 @@ run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 
 	if (!has_work || monitor->jobs[FIRST_CHECK + t].is_busy ||
 	    targets_contain(monitor->unreachable, t))
-		return UINT64_MAX;
+		return MONO_NEVER;
 	if (now_us < monitored->check_us)
 		return monitored->check_us;
 	if (monitored->needs_round) {
@@ -453,14 +453,14 @@ run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 		monitored->round_us = now_us;
 		monitored->next_in_round = 0;
 		start_check(monitor, t, next_in_round(monitor, t), now_us);
-		return UINT64_MAX;
+		return MONO_NEVER;
 	}
 	zone =
 	    next_zone(monitor, t, &monitored->next_to_probe, select_to_probe);
 	monitored->needs_check = zone != NULL;
 	if (zone != NULL)
 		start_check(monitor, t, zone, now_us);
-	return UINT64_MAX;
+	return MONO_NEVER;
 }
 
 static void
@@ -510,7 +510,7 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 uint64_t
 monitor_run(struct monitor *monitor, target_set targets, uint64_t now_us)
 {
-	uint64_t due_us = UINT64_MAX;
+	uint64_t due_us = MONO_NEVER;
 	size_t t;
 
 	for (t = 0; t < monitor->conf->ntargets; t++) {

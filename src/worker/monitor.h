@@ -48,7 +48,7 @@ struct monitor_target {
 	bool needs_round;
 	bool needs_check; /* some zone may be failing, or need a probe */
 	uint64_t poll_us, check_us; /* earliest next poll and check */
-	/* Start of the oldest poll since the last response; UINT64_MAX:
+	/* Start of the oldest poll since the last response; MONO_NEVER:
 	 * none. */
 	uint64_t unanswered_us;
 	uint64_t round_us; /* start of the current round; 0: there is none */
@@ -82,7 +82,7 @@ bool monitor_init(struct monitor *monitor, const struct conf *conf,
 void monitor_free(struct monitor *monitor);
 
 /* Starts the polls and checks of these targets that are due, and declares
- * silent targets down. Returns the next deadline (mono_us), or UINT64_MAX. */
+ * silent targets down. Returns the next deadline (mono_us), or MONO_NEVER. */
 uint64_t monitor_run(
     struct monitor *monitor, target_set targets, uint64_t now_us);
 /* Processes the result of one of the monitor's jobs. */

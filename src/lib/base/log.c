@@ -374,7 +374,7 @@ is_stalled(void)
 uint64_t
 log_flush(void)
 {
-	uint64_t due_us = UINT64_MAX;
+	uint64_t due_us = MONO_NEVER;
 
 	(void)pthread_mutex_lock(&queue.lock);
 	write_queued();
@@ -397,7 +397,7 @@ log_drain(void)
 	/* A parent that has paused reads again once the worker has to exit. */
 	if (sink.kind == SINK_CHANNEL)
 		queue.progress_us = mono_us();
-	while (log_flush() != UINT64_MAX && queue.ring.len > 0 &&
+	while (log_flush() != MONO_NEVER && queue.ring.len > 0 &&
 	       !is_stalled() && mono_us() < until_us)
 		(void)poll(NULL, 0, RETRY_US / 1000);
 }

@@ -107,7 +107,7 @@ bool log_is_enabled(enum log_level level);
 void log_line(enum log_level level, const char *fmt, ...) PRINTF_LIKE(2, 3);
 
 /* Writes the queued lines that the reader accepts now. Returns when to call it
- * again (mono_us), or UINT64_MAX if nothing is left. */
+ * again (mono_us), or MONO_NEVER if nothing is left. */
 uint64_t log_flush(void);
 /* Waits up to 5 s for the queue to empty, unless the reader has stalled. Call
  * only while no other thread runs. */

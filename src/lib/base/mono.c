@@ -24,7 +24,7 @@ mono_timeout_ms(uint64_t due_us)
 {
 	uint64_t now = mono_us();
 
-	if (due_us == UINT64_MAX)
+	if (due_us == MONO_NEVER)
 		return -1;
 	return due_us <= now ? 0 : (int)((due_us - now) / 1000) + 1;
 }

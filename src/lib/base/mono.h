@@ -15,7 +15,7 @@ uint64_t mono_us(void);
 
 /*
  * Returns the poll(2) timeout for a mono_us() deadline, rounded up: 0 if it has
- * passed, -1 for UINT64_MAX (no deadline).
+ * passed, -1 for MONO_NEVER (no deadline).
  */
 int mono_timeout_ms(uint64_t due_us);
 

@@ -87,7 +87,7 @@ int sock_pipe(int fds[2]);
  */
 int sock_packet_pair(int fds[2]);
 
-/* Calls poll() once, with a mono_us() deadline or UINT64_MAX for none. Clears
+/* Calls poll() once, with a mono_us() deadline or MONO_NEVER for none. Clears
  * all revents on error. */
 void sock_poll(struct pollfd *pfd, size_t count, uint64_t until_us);
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "lib/base/log.h"
+#include "lib/base/mono.h"
 #include "lib/net/sock.h"
 
 #define SEND_TIMEOUT_MS 100 /* also the retry interval */
@@ -104,6 +105,6 @@ sd_notify_tick(uint64_t now_us)
 		state.next_us = now_us + state.interval_us;
 	if (state.is_busy)
 		return now_us + SEND_TIMEOUT_MS * 1000;
-	return state.fd == -1 || state.interval_us == 0 ? UINT64_MAX
+	return state.fd == -1 || state.interval_us == 0 ? MONO_NEVER
 							: state.next_us;
 }

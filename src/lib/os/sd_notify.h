@@ -25,7 +25,7 @@ void sd_notify_send(const char *fmt, ...) PRINTF_LIKE(1, 2);
 void sd_notify_reloading(uint64_t now_us);
 /*
  * Resends the last notification if it has failed, and sends WATCHDOG=1 if that
- * is due. Returns the time of the next call (mono_us), or UINT64_MAX for none.
+ * is due. Returns the time of the next call (mono_us), or MONO_NEVER for none.
  */
 uint64_t sd_notify_tick(uint64_t now_us);
 

@@ -89,7 +89,7 @@ struct target {
 };
 
 /* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us), or
- * UINT64_MAX if there is none. */
+ * MONO_NEVER if there is none. */
 uint64_t target_io_prepare_poll(
     struct target *target, struct pollfd pfd[TARGET_PFDS]);
 /* Handles poll events, new jobs and timeouts, and sends queued requests. */

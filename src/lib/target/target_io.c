@@ -272,7 +272,7 @@ target_io_prepare_poll(struct target *target, struct pollfd pfd[TARGET_PFDS])
 	const struct pending *oldest = pending_oldest_sent(&target->table);
 	const struct target_tcp *tcp = &target->tcp;
 	uint64_t due = queue_is_empty(&target->jobs) && !target->has_new_addr
-			   ? UINT64_MAX
+			   ? MONO_NEVER
 			   : 0;
 
 	pfd[PFD_UDP] = (struct pollfd){.fd = target->udp.fd, .events = POLLIN};

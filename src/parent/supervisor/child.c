@@ -238,7 +238,7 @@ uint64_t
 child_log_due(const struct child *child)
 {
 	if (log_volume(child) <= VOLUME_PAUSE)
-		return UINT64_MAX;
+		return MONO_NEVER;
 	return child->log_empty_us - VOLUME_PAUSE;
 }
 

@@ -70,7 +70,7 @@ void child_schedule_restart(struct child *child);
 
 /*
  * If the worker has logged so much that the parent has stopped reading its log,
- * returns when reading resumes (mono_us). Otherwise returns UINT64_MAX. Call
+ * returns when reading resumes (mono_us). Otherwise returns MONO_NEVER. Call
  * before child_prepare_poll().
  */
 uint64_t child_log_due(const struct child *child);

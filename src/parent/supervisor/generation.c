@@ -257,7 +257,7 @@ generation_start(
 
 	generation_send_settings(generation, live);
 	generation->state = GENERATION_STARTING;
-	generation->due_us = UINT64_MAX;
+	generation->due_us = MONO_NEVER;
 	generation->until_us = mono_us() + START_TIMEOUT_US;
 	for (i = 0; i < generation->conf->workers; i++) {
 		if (!start_worker(generation, &generation->children[i])) {
@@ -415,7 +415,7 @@ tick_worker(struct generation *generation, struct child *child, uint64_t now)
 uint64_t
 generation_tick(struct generation *generation)
 {
-	uint64_t now = mono_us(), due = UINT64_MAX, next;
+	uint64_t now = mono_us(), due = MONO_NEVER, next;
 	bool was_suspended = now > generation->due_us &&
 			     now - generation->due_us >= SUSPENDED_US;
 	size_t i;

@@ -144,7 +144,7 @@ read_zones(struct health *health, struct generation *generation)
 	generation_read_zones(generation);
 	for (i = 0; i < generation->conf->ntargets; i++) {
 		health->targets[i].is_in_sync = true;
-		health->targets[i].synced_us = UINT64_MAX;
+		health->targets[i].synced_us = MONO_NEVER;
 	}
 	for (synced = generation->zones;
 	     synced < generation->zones + generation->nzones; synced++) {

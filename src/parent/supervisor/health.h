@@ -43,7 +43,7 @@ struct target_health {
 	uint64_t outage_s; /* Unix time when the outage began, or 0 */
 	bool is_in_sync; /* in all of its synced zones */
 	/* If is_in_sync: the start of the oldest of the zones' last passes
-	 * (worker/pass/pass.h), or UINT64_MAX if there is no synced zone. */
+	 * (worker/pass/pass.h), or MONO_NEVER if there is no synced zone. */
 	uint64_t synced_us;
 	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */

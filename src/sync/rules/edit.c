@@ -528,8 +528,8 @@ mark_edited(const struct edit_state *edits, const struct edit_view *view,
 		 * An operator adds a record that B stores in another form, or a
 		 * CNAME beside other data. The RRset differs again after each
 		 * repair, and would get new versions without end.
-		 * Tests: test_attempts_are_limited, and
-		 * test_version_of_an_edit, "a CNAME beside other data".
+		 * Test: test_attempts_are_limited.
+		 * Test: test_version_of_an_edit, "a CNAME beside other data".
 		 */
 		if (attempts < EDIT_ATTEMPTS_MAX &&
 		    !has_cname_clash(name, view->source)) {

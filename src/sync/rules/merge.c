@@ -242,8 +242,10 @@ find_behind(struct merge *merge)
 			 * the stamp, B is no holder for the next update. A
 			 * version up to the floor needs no write, because a
 			 * joining copy gets it with the marker.
-			 * Tests: test_plan_in_any_order_of_targets, "missed
-			 * only the stamp" and "restored: only an old stamp".
+			 * Test: test_plan_in_any_order_of_targets, "missed only
+			 * the stamp".
+			 * Test: test_plan_in_any_order_of_targets, "restored:
+			 * only an old stamp".
 			 */
 			if (version > held && version > merge->floor)
 				add_missing(merge, targets_only(t), version);

@@ -39,8 +39,8 @@ plan_classify(
 	 * If that pass lowered the known floor to B's, or adopted a lineage
 	 * from B, then B would take updates while A has the real zone. Only all
 	 * targets together can show that the zone itself has gone back.
-	 * Tests: test_classification, "restored, the other down" and "all
-	 * restored".
+	 * Test: test_classification, "restored, the other down".
+	 * Test: test_classification, "all restored".
 	 */
 	is_same_lineage = !marker_is_final(&plan->known) ||
 			  top->lineage == plan->known.lineage;
@@ -229,8 +229,8 @@ plan_name(struct plan *plan, const struct diff *diff, struct diff_name *name)
 	 * it before a transfer has shown such a write there, a failed repair
 	 * would look like a deletion by hand. Later writes have stamps, and on
 	 * a busy site a copy that waited for those too would never join.
-	 * Tests: test_markers, "not filled" and "filled but for a recent
-	 * update, a target down".
+	 * Test: test_markers, "not filled".
+	 * Test: test_markers, "filled but for a recent update, a target down".
 	 */
 	if (merged.oldest_missing <= plan->copies.top.synced)
 		plan->unfilled |= name->repair.targets;
@@ -386,8 +386,9 @@ raise_refused(
 		 * One new copy refuses the RRset, and another has brought its
 		 * own records there. A higher version would decide that
 		 * conflict, and those records would be removed.
-		 * Tests: test_versions_of_refused_rrsets, "the holders differ"
-		 * and "another new copy differs".
+		 * Test: test_versions_of_refused_rrsets, "the holders differ".
+		 * Test: test_versions_of_refused_rrsets, "another new copy
+		 * differs".
 		 */
 		if (targets_overlap(differing, keeping))
 			return;
@@ -529,7 +530,8 @@ may_checkpoint(const struct plan *plan, const struct marker *next)
 	 * B has missed a deletion, and is down or not repaired yet. If SYNCED
 	 * passed that version, the stamp would be purged, and nothing would say
 	 * any more that B's record is the older state.
-	 * Tests: test_markers, "due, a target down" and "due, a missed update".
+	 * Test: test_markers, "due, a target down".
+	 * Test: test_markers, "due, a missed update".
 	 */
 	return plan_is_complete(plan) && plan->oldest_missing > next->synced;
 }
@@ -605,7 +607,7 @@ plan_has_earlier_conflict(const struct plan *plan, size_t target)
 {
 	target_set compared = plan->is_comparable ? plan->read : TARGETS_EMPTY;
 
-	return (plan->witnesses[target] & ~compared) != 0;
+	return !targets_contain_all(compared, plan->witnesses[target]);
 }
 
 enum sync_state

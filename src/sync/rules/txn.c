@@ -257,8 +257,8 @@ deletion_unblocks_repair(const struct txn *txn, const struct txn_view *view)
 	 * A second write would raise the version while the pass repairs B. And
 	 * until a pass has found B behind, another mux's write may merely be on
 	 * its way there.
-	 * Tests: test_step_after_a_read, "but only once" and "and not before a
-	 * pass".
+	 * Test: test_step_after_a_read, "but only once".
+	 * Test: test_step_after_a_read, "and not before a pass".
 	 */
 	return is_unconditional_deletion && txn->attempts == 0 &&
 	       !targets_is_empty(txn->holders) &&

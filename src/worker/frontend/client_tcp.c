@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <stdlib.h>
 
+#include "lib/base/mono.h"
 #include "lib/net/sock.h"
 #include "lib/net/stream.h"
 
@@ -310,15 +311,15 @@ has_ready_request(
 	return stream_has_message(&client->in) && has_capacity(server, client);
 }
 
-/* Returns when client times out; UINT64_MAX while it waits for the server. */
+/* Returns when client times out; MONO_NEVER while it waits for the server. */
 static uint64_t
 deadline_us(const struct tcp_server *server, const struct tcp_client *client)
 {
 	if (has_ready_request(server, client))
-		return UINT64_MAX;
+		return MONO_NEVER;
 	if (has_unsent(client))
 		return client->send_by_us;
-	return client->inflight > 0 ? UINT64_MAX : client->receive_by_us;
+	return client->inflight > 0 ? MONO_NEVER : client->receive_by_us;
 }
 
 size_t

@@ -69,7 +69,7 @@ relay_new(const struct relay_fds *fds, size_t self)
 		relay->fds = fds;
 		relay->self = self;
 		relay->start_us = mono_us();
-		relay->retry_us = UINT64_MAX;
+		relay->retry_us = MONO_NEVER;
 	}
 	return relay;
 }

@@ -30,7 +30,6 @@
 #define REPEATS_MAX 8
 #define REPEAT_US 300000000
 #define KEEP_US (SYNC_KEEP_MS * UINT64_C(1000))
-#define NEVER UINT64_MAX
 
 static const struct {
 	const char *text;
@@ -59,7 +58,7 @@ schedule_note_serial(struct schedule *schedule, size_t target, uint32_t serial)
 	return !dns_serial_is_lower(serial, previous);
 }
 
-/* Returns when a pass is due for one reason, or NEVER. */
+/* Returns when a pass is due for one reason, or MONO_NEVER. */
 static uint64_t
 due_us(const struct schedule *schedule,
     const struct schedule_triggers *triggers, enum schedule_reason reason)
@@ -117,7 +116,7 @@ due_us(const struct schedule *schedule,
 	if (reason == PASS_PERIODIC)
 		return schedule->compared_us +
 		       mono_min(PASS_INTERVAL_US, KEEP_US);
-	return NEVER;
+	return MONO_NEVER;
 }
 
 static enum schedule_priority
@@ -163,7 +162,7 @@ schedule_next(const struct schedule *schedule,
 	 * the last comparison, an omitted pass could hide that it was missed.
 	 * Test: test_next_pass, "and updated".
 	 */
-	struct schedule_next next = {.due_us = NEVER,
+	struct schedule_next next = {.due_us = MONO_NEVER,
 	    .may_omit = triggers->changed_us < schedule->compared_us};
 	bool is_waiting = false;
 	enum schedule_reason reason;
@@ -192,7 +191,8 @@ schedule_next(const struct schedule *schedule,
 		 * would wait among the routine passes.
 		 * Test: test_next_pass, "miss and an earlier serial".
 		 */
-		if (next.due_us == NEVER || !reasons[next.reason].is_urgent)
+		if (next.due_us == MONO_NEVER ||
+		    !reasons[next.reason].is_urgent)
 			next.reason = reason;
 		next.due_us = at_us;
 		is_waiting = reasons[reason].is_awaited;

@@ -433,7 +433,7 @@ precedes(const struct sync_zone *a, struct schedule_next a_next,
 static struct sync_zone *
 next_zone(struct sync *sync, struct schedule_next *first)
 {
-	uint64_t now_us = mono_us(), later_us = UINT64_MAX;
+	uint64_t now_us = mono_us(), later_us = MONO_NEVER;
 	struct sync_zone *zone, *found = NULL;
 
 	/* A read-only user's request waits for the pause that run_pass() has

@@ -116,7 +116,7 @@ send_query(struct query_proxy *proxy, struct slot *slot)
 	targets_remove(&query->untried, query->target);
 	slot->deadline_us = targets_overlap(query->untried, best)
 				? frontend->now_us + FAILOVER_US
-				: UINT64_MAX;
+				: MONO_NEVER;
 	return true;
 }
 
@@ -230,7 +230,7 @@ query_proxy_tick(struct query_proxy *proxy)
 			/* The cancellation's result triggers the failover. */
 			target_cancel(proxy->targets[slot->query.target],
 			    (struct job_id){JOB_QUERY, slot->index});
-			slot->deadline_us = UINT64_MAX;
+			slot->deadline_us = MONO_NEVER;
 		}
 	}
 }
@@ -239,7 +239,7 @@ uint64_t
 query_proxy_due_us(const struct slots *slots)
 {
 	const struct slot *slot;
-	uint64_t due = UINT64_MAX;
+	uint64_t due = MONO_NEVER;
 
 	TAILQ_FOREACH (slot, &slots->list[SLOT_QUERY], link)
 		due = mono_min(due, slot->deadline_us);

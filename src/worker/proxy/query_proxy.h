@@ -56,7 +56,7 @@ void query_proxy_handle_result(struct query_proxy *proxy, struct slot *slot,
     const struct target_result *result);
 /* Starts waiting queries, and fails over from targets that are too slow. */
 void query_proxy_tick(struct query_proxy *proxy);
-/* Returns when query_proxy_tick() is next due (mono_us), or UINT64_MAX. */
+/* Returns when query_proxy_tick() is next due (mono_us), or MONO_NEVER. */
 uint64_t query_proxy_due_us(const struct slots *slots);
 
 #endif

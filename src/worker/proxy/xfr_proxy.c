@@ -284,8 +284,8 @@ thread_main(void *arg)
 
 	while (!atomic_load(&thread->wakeup.is_stopping)) {
 		wakeup_begin_wait(&thread->wakeup);
-		sock_poll(
-		    &pfd, 1, atomic_load(&thread->is_busy) ? 0 : UINT64_MAX);
+		sock_poll(&pfd, 1,
+		    atomic_load(&thread->is_busy) ? MONO_AT_ONCE : MONO_NEVER);
 		wakeup_end_wait(&thread->wakeup, pfd.revents != 0);
 		if (!atomic_load(&thread->is_busy))
 			continue;

@@ -957,7 +957,7 @@ release(struct updater *updater, struct update *update)
 	TAILQ_REMOVE(&updater->updates, update, link);
 	assert(updater->ndecided > 0);
 	updater->ndecided--;
-	if (update->zone != NULL && update->applied != 0)
+	if (update->zone != NULL && !targets_is_empty(update->applied))
 		sync_applied(update->zone, update->applied);
 	updater->setup.release(updater->setup.arg, update);
 }

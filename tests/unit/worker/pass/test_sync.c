@@ -82,7 +82,7 @@ poll_serial(size_t target, uint8_t serial, uint64_t start_us)
 	size_t len;
 
 	rd_init(&soa.rdata, rdata, sizeof(rdata));
-	builder_add(builder, MSG_PREREQ, &soa);
+	builder_add(builder, MSG_ANSWER, &soa);
 	len = builder_end(builder, &msg);
 	x.session.request[2] |= (DNS_FLAG_QR | DNS_FLAG_AA) >> 8;
 	sync_note_poll(x.zone, target, x.session.request, len, start_us);

@@ -120,7 +120,7 @@ answer_query(size_t target, struct rr rr)
 	builder_init(&builder, job.response, OPCODE_QUERY, &rr.owner, rr.type);
 	wr_patch_u16(&builder.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
 	if (!rd_at_end(&rr.rdata))
-		builder_add(&builder, MSG_PREREQ, &rr);
+		builder_add(&builder, MSG_ANSWER, &rr);
 	result.response_len = builder_end(&builder, &msg);
 	updater_result(updater, target, &result);
 }
