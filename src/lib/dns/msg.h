@@ -118,7 +118,7 @@ enum msg_answer { MSG_ANSWER_FOUND, MSG_ANSWER_NONE, MSG_ANSWER_FAILED };
  * octets. CNAMEs are not followed. With MSG_ANSWER_FOUND, rr->rdata points into
  * wire. Returns MSG_ANSWER_FAILED if the response is malformed, has no
  * question, has no AA, or has no answers and an RCODE other than NOERROR or
- * NXDOMAIN. Otherwise returns MSG_ANSWER_NONE.
+ * NXDOMAIN (RFC 6604 3). Otherwise returns MSG_ANSWER_NONE.
  */
 enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
 /*

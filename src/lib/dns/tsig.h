@@ -106,7 +106,8 @@ struct tsig_params {
 	uint64_t other_time; /* the server's clock, sent with BADTIME only */
 };
 
-/* Returns the length in octets of the record that tsig_write() appends. */
+/* Returns the length in octets of the record that tsig_write() appends (RFC
+ * 8945 4.2). */
 size_t tsig_len(const struct tsig_params *params);
 
 /*

@@ -273,7 +273,7 @@ target_io_prepare_poll(struct target *target, struct pollfd pfd[TARGET_PFDS])
 	const struct target_tcp *tcp = &target->tcp;
 	uint64_t due = queue_is_empty(&target->jobs) && !target->has_new_addr
 			   ? MONO_NEVER
-			   : 0;
+			   : MONO_AT_ONCE;
 
 	pfd[PFD_UDP] = (struct pollfd){.fd = target->udp.fd, .events = POLLIN};
 	pfd[PFD_TCP] = (struct pollfd){.fd = tcp->fd, .events = POLLIN};

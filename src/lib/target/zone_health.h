@@ -77,9 +77,10 @@ struct probe_result zone_health_probe(
     const struct zone_health *zone, size_t target);
 
 /*
- * Returns whether an entry only stands for the zones below its name. That is so
- * if it is not synced, no target is known to have it, and it is either the root
- * or absent on some target.
+ * Returns whether an entry is no zone itself, but a domain that the
+ * configuration names in order to cover the zones below it. That is so if it is
+ * not synced, no target is known to have it, and it is either the root or
+ * absent on some target.
  */
 bool zone_health_is_domain(const struct zone_health *zone);
 /* Returns the targets that would fail an update of the zone. */

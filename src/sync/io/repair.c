@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "sync/io/repair.h"
 
+#include <assert.h>
+
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
 
@@ -353,11 +355,12 @@ write_rrset(struct repair *repair, struct diff_name *name,
 }
 
 /*
- * A client has changed only the TTL of a CNAME while the target was down. Knot
- * ignores such a CNAME, but would accept its stamp, which leaves a conflict. So
- * the old CNAME is deleted first, in a message of its own. The stamp stays as
- * it is, so that the next pass finishes the repair if this one is interrupted.
- * Returns the RCODE, which is NOERROR if there is no such CNAME.
+ * An operator runs "ddns-muxctl sync" on a zone without stamps, and a CNAME
+ * differs only in its TTL. Knot 3.5 ignores a message that changes nothing but
+ * a TTL, so the difference would remain. The old CNAME is therefore deleted
+ * first, in a message of its own. Any stamp stays as it is, so that the next
+ * pass finishes the repair if this one is interrupted. Returns the RCODE, which
+ * is NOERROR if there is no such CNAME.
  * Test: test_repair_of_a_name, "TTL of a CNAME".
  */
 static int
@@ -597,6 +600,7 @@ write_separately(struct repair *repair, struct diff_name *name)
 static void
 count_result(struct repair *repair, struct diff_name *name, int rcode)
 {
+	assert(repair_is_pending(write_of(repair, name), repair->target));
 	if (rcode == RCODE_NOERROR) {
 		targets_add(&write_of(repair, name)->written, repair->target);
 		repair->nwritten++;
@@ -634,6 +638,8 @@ check_zone(struct repair *repair)
 	rcode = session_exchange(repair->session, repair->target);
 	repair->is_checked = true;
 	repair->is_obsolete = metadata_is_guard_rcode(rcode);
+	/* Another mux has advanced the marker. The target is healthy, and must
+	 * not be shown as failed; the next pass plans its repair again. */
 	if (!repair->is_obsolete)
 		fail_permission(repair->session, repair->target, rcode);
 	return is_running(repair);

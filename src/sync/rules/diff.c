@@ -45,6 +45,13 @@ add_expired(struct diff *diff, size_t target, const struct stamp *stamp)
 
 	if (*list == NULL)
 		*list = calloc(DIFF_EXPIRED_MAX, sizeof(**list));
+	/*
+	 * A checkpoint in a large zone makes a day's stamps expire at once, and
+	 * the list must not grow with them. An expired stamp does no harm, so
+	 * those beyond the limit stay in the zone until a later pass lists
+	 * them.
+	 * Test: test_expired_stamps_are_listed.
+	 */
 	if (*list != NULL && diff->nexpired[target] < DIFF_EXPIRED_MAX)
 		(*list)[diff->nexpired[target]++] =
 		    (struct diff_expired){diff->last_hash, *stamp};
@@ -164,6 +171,11 @@ add_sum(struct diff *diff, size_t target, uint64_t id, uint64_t digest)
 
 	if (name_sums_add(sums, id, digest))
 		return true;
+	/*
+	 * The zone has millions of names. Reported as "out of memory", that
+	 * would make the operator add memory in vain.
+	 * Test: test_full_digest_table_fails_its_target.
+	 */
 	if (sums->capacity == NAME_SUMS_MAX)
 		targets_add(&diff->too_large, target);
 	return false;
@@ -188,7 +200,11 @@ add_record(struct diff *diff, size_t target, const struct rr *rr,
 	struct diff_name *name;
 
 	if (!diff->is_second) {
-		/* Servers send the records of a name together. */
+		/*
+		 * The limit of a mass deletion is a share of this count. Stamps
+		 * of deleted names, or each record of a name, would inflate it.
+		 * Servers send the records of a name together.
+		 */
 		if (!is_metadata && id != diff->last_ids[target]) {
 			diff->nowners[target]++;
 			diff->last_ids[target] = id;
@@ -256,6 +272,11 @@ diff_add(struct diff *diff, size_t target, const struct record *record)
 	 * may be too long to have a marker. */
 	is_metadata = diff->zone->len <= CONF_SYNC_ZONE_LEN_MAX &&
 		      name_is_subdomain(&rr.owner, &marker);
+	/*
+	 * Markers differ by the right to edit even if the copies are in sync.
+	 * Compared like other records, they would be a permanent conflict.
+	 * Test: test_apex_ns_and_metadata_are_special.
+	 */
 	if (is_metadata && rr.type == TYPE_TXT && rr.owner.len == marker.len) {
 		add_marker(diff, target, &rr);
 		return true;
@@ -360,7 +381,7 @@ diff_end_first(struct diff *diff, target_set targets)
 	}
 	diff->is_second = true;
 	if (renew_baseline(diff, targets))
-		return true;
+		return true; /* all are equal, and one table has been moved */
 	/*
 	 * One target has a huge zone of other names. All names of the other
 	 * targets differ from it too, and could put them over the limit. So

@@ -155,8 +155,8 @@ void diff_free(struct diff *diff);
 
 /* Returns whether the comparison has a baseline that is set. */
 bool diff_has_baseline(const struct diff *diff);
-/* Returns whether a target's copy of a name is known to be as in the
- * baseline. */
+/* Returns whether a target's copy of a name is known to be as it was when all
+ * targets were last equal; see struct diff_baseline. */
 bool diff_is_unchanged(
     const struct diff *diff, const struct diff_name *name, size_t target);
 /* Returns the owner of a differing name, or if it has no records, the owner of

@@ -115,10 +115,10 @@ edit_find_endangered(const struct edit_view *view, const struct diff *diff,
 	size_t t;
 
 	/*
-	 * A server with records of its own is added while the source is down.
-	 * If it joined now, the source would return with its right, and those
-	 * records would be undone as edits. But once no flag can exist, they
-	 * are safe as a conflict, and the copy must be allowed to join.
+	 * A new server has brought records, and the source has lost its right
+	 * to edit for that. The records are now safe as a conflict, and unless
+	 * the protection ends, the copy never joins. But a source that is down
+	 * may return with its right, and would undo those records as edits.
 	 * Test: test_own_records_get_no_version_before_the_right_is_gone.
 	 */
 	if (targets_is_empty(view->flagged) && !is_source_unread)
@@ -260,8 +260,9 @@ judge_right(struct edit_state *edits, const struct edit_view *view,
 	if (!source_in(view, view->flagged) || !source_in(view, view->current))
 		return RIGHT_NONE;
 	/*
-	 * After a mass deletion, the source refuses the marker without the
-	 * flag, but gets its leases back. The rest of the loss is now below the
+	 * The source has lost leases and static records, and a pass finds a
+	 * mass deletion. It repairs the leases, but its write that removes the
+	 * right fails. To the next pass, the rest of the loss is below the
 	 * limit, and would be copied. So the revocation stays pending.
 	 * Test: test_mass_deletion, "revoked, though few deletions are left".
 	 */
@@ -282,6 +283,10 @@ edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
 {
 	target_set granted = view->flagged;
 
+	/*
+	 * A reinstalled source is still being filled. Its marker gets the right
+	 * only when its copy is complete, and its gaps cannot pass for edits.
+	 */
 	if (source_in(view, view->current))
 		targets_add(&granted, view->source);
 	switch (edits->right) {
@@ -303,6 +308,12 @@ edit_plan_flags(const struct edit_state *edits, const struct edit_view *view,
 		 */
 		return granted;
 	case RIGHT_REVOKED:
+		/*
+		 * The rivals always lose their flags. If one of them has merely
+		 * been restored, the source keeps its own, or else its edits
+		 * that are not copied yet would become conflicts.
+		 * Test: test_right_is_moved, "the old source is restored".
+		 */
 		if (edits->must_revoke || !source_in(view, view->flagged))
 			return TARGETS_EMPTY;
 		return targets_only(view->source);
@@ -405,6 +416,11 @@ edit_begin_pass(struct edit_state *edits, const struct edit_view *view,
 {
 	assert(targets_contain_all(view->read, view->current | view->flagged));
 	edits->right = judge_right(edits, view, diff);
+	/*
+	 * While the source is down, none of its RRsets is seen to differ. All
+	 * attempts would be forgotten, and each outage would start the
+	 * rewriting of an unstorable edit again.
+	 */
 	if (edits->right == RIGHT_HELD || edits->right == RIGHT_DELAYED)
 		expire_attempts(edits, view, diff);
 }
@@ -536,6 +552,11 @@ mark_edited(const struct edit_state *edits, const struct edit_view *view,
 			rrset->edited = edited;
 			verdict = NAME_EDITED;
 		} else if (verdict != NAME_EDITED) {
+			/*
+			 * One RRset that cannot be stored must not keep the
+			 * edit of another type from being copied.
+			 * Test: test_attempts_are_limited.
+			 */
 			verdict = NAME_UNSTORABLE;
 		}
 	}
@@ -614,6 +635,12 @@ edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
 	enum name_verdict verdict;
 
 	diff_read_versions(diff, name, view->read, view->top.purged, &versions);
+	/*
+	 * A source that has lost its right, as by a mass deletion, may have
+	 * lost this edit in the same accident, so it is repaired instead. One
+	 * with a malformed stamp has no versions to compare.
+	 * Test: test_source_lacks_a_version, "without the right".
+	 */
 	if (source_in(view, view->flagged) && source_in(view, versions.valid) &&
 	    is_restore_excluded(view, diff, name))
 		is_edited_again =
@@ -647,6 +674,11 @@ edit_judge_name(const struct edit_state *edits, const struct edit_view *view,
 	if (!has_right || !source_in(view, versions.valid))
 		return NAME_CONFLICT;
 	verdict = mark_edited(edits, view, &versions, name);
+	/*
+	 * While the right is delayed, another daemon may still contest it. The
+	 * edit waits: it gets no version, but is no conflict either.
+	 * Test: test_right_is_moved, "not used at once".
+	 */
 	if (verdict == NAME_EDITED && edits->right == RIGHT_HELD && may_write)
 		plan_edit_version(view, &versions.held[view->source], name);
 	return verdict;

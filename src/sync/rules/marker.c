@@ -104,6 +104,12 @@ find_unrelated(
 		 */
 		if (marker_is_final(known))
 			is_related = markers[t].lineage == known->lineage;
+		/*
+		 * A reinstalled copy has no lineage, and one that another mux
+		 * has just marked has a provisional one. As unrelated copies,
+		 * they would never be filled.
+		 * Test: test_holders_are_identified, "empty and alone".
+		 */
 		if (marker_is_final(&markers[t]) && !is_related)
 			targets_add(&unrelated, t);
 	}
@@ -141,8 +147,11 @@ is_writable(const struct marker *marker, const struct marker *top,
 	return marker_covers(marker, version_max(top->purged, known->purged));
 }
 
-/* Rule 2 (Copy). A copy is current, joining or unrelated. Only current copies
- * take clients' updates. */
+/*
+ * Rule 2 (Copy). A copy is current, joining or unrelated. Current copies take
+ * clients' updates. The others do so only if the zone has no better copy, or if
+ * its lineage is unknown.
+ */
 struct copies
 marker_classify(const struct marker *markers, target_set read,
     target_set enabled, const struct marker *known)
@@ -242,14 +251,22 @@ marker_checkpoint(const struct marker *markers, target_set targets,
 			return next;
 	}
 	/*
-	 * A is removed from the configuration while it fills B. If B kept the
-	 * lineage, checkpoints would declare it complete. On its return, A
-	 * would count as outdated, and lose the records that B never got. With
-	 * a new lineage, which must not be 0, the operator decides.
+	 * A zone without markers needs a lineage, which must not be 0. So does
+	 * one whose fill has never ended: A is removed from the configuration
+	 * while B is being filled from it. If B kept the lineage, checkpoints
+	 * would declare B complete. When A is added again, A would count as
+	 * outdated, and lose the records that B never got. With two lineages,
+	 * the operator decides.
 	 * Test: test_checkpoint_advances_markers, "never filled".
 	 */
 	if (!marker_exists(&next) || !marker_covers(&next, next.purged))
 		next = (struct marker){.lineage = random | 1};
+	/*
+	 * Only once a day. If each pass advanced the markers, their guards
+	 * would keep failing, and no two passes would read the same marker,
+	 * which the purge of stamps requires.
+	 * Test: test_checkpoint_advances_markers, "not due".
+	 */
 	if (horizon >= next.synced + VERSION_OF_MS(SYNC_KEEP_MS)) {
 		next.purged = next.synced;
 		next.synced = horizon;

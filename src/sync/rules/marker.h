@@ -69,8 +69,11 @@ bool marker_is_filling(const struct marker *marker, uint64_t floor);
  * pass has found resolved (doc/design/SYNC.md 2, rule 8). */
 bool marker_is_unresolved(const struct marker *marker);
 
-/* Sets *top to the targets' lineage and their highest synced and purged.
- * Returns false if they have different lineages that are final. */
+/*
+ * Sets *top to the targets' lineage and their highest synced and purged. A
+ * final lineage wins, or else the highest (doc/design/SYNC.md 1). Returns false
+ * if they have different lineages that are final.
+ */
 bool marker_max(
     const struct marker *markers, target_set targets, struct marker *top);
 /*

@@ -189,7 +189,7 @@ merge_whole_name(struct merge *merge)
  * A new server brings a static address, and the others have a lease of the same
  * name. If the fill added the lease's DHCID, its client could replace or delete
  * the static address (RFC 4703 5.3.2 and 5.5). So the DHCID becomes part of the
- * name's conflict. A copy that has a DHCID already is repaired as usual.
+ * name's conflict.
  * Test: test_plan_in_any_order_of_targets, "new: own data gets no DHCID".
  */
 static void
@@ -200,6 +200,13 @@ withhold_dhcid(struct merge *merge)
 
 	for (record = merge->name->records; record != NULL;
 	     record = record->next) {
+		/*
+		 * The copy has the DHCID of an earlier lease, which the repair
+		 * removes. If the new one were withheld, the name would be left
+		 * without an owner, and its client could not renew it.
+		 * Test: test_plan_in_any_order_of_targets, "new: own data
+		 * beside an outdated DHCID".
+		 */
 		if (record->type == TYPE_DHCID)
 			lacking = targets_without(lacking, record->targets);
 	}
@@ -277,6 +284,7 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	/* Every target has a malformed stamp, so none can be the source. */
 	if (targets_is_empty(merge.targets))
 		return merge.result;
+	assert(!targets_overlap(versions->valid, versions->malformed));
 	fits =
 	    version_max_stamps(merge.held, merge.targets, &name->repair.stamp);
 	for (record = name->records; record != NULL;
@@ -301,6 +309,11 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	 * Test: test_plan_in_any_order_of_targets, "clash with an edit".
 	 */
 	find_behind(&merge);
+	/*
+	 * No record is repaired, so no stamp may be either. With equal stamps,
+	 * the lease in the history above would pass for an edit at once.
+	 * Test: test_plan_in_any_order_of_targets, "clash with an edit".
+	 */
 	if (!targets_is_empty(merge.result.unmergeable)) {
 		merge.result.conflicts = merge.targets;
 		name->repair.targets = TARGETS_EMPTY;

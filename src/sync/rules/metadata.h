@@ -23,7 +23,8 @@ struct name_hash {
 	uint8_t label[24];
 };
 
-/* Computes the hash of a name. Returns false if libcrypto fails. */
+/* Computes the HASH label of a name's stamp (doc/design/SYNC.md 4). Returns
+ * false if libcrypto fails. */
 bool metadata_hash(const struct name *name, struct name_hash *hash);
 /* Extracts the hash from a lower-case name at or below _ddns-mux.ZONE. Returns
  * false unless it has one more label, of the length of a hash. */

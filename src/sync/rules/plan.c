@@ -36,9 +36,10 @@ plan_classify(
 	    targets_overlap(plan->copies.writable, plan->read);
 
 	/*
-	 * If that pass lowered the known floor to B's, or adopted a lineage
-	 * from B, then B would take updates while A has the real zone. Only all
-	 * targets together can show that the zone itself has gone back.
+	 * B is restored, or gets another site's zone, while A is down. If a
+	 * pass adopted B's floor or lineage, B would take updates while A has
+	 * the real zone. Only all targets together can show that the zone
+	 * itself has gone back.
 	 * Test: test_classification, "restored, the other down".
 	 * Test: test_classification, "all restored".
 	 */
@@ -70,8 +71,8 @@ plan_serial(uint32_t serial, uint32_t highest, uint64_t now_s, uint32_t *raised)
 
 	/*
 	 * Updates since the restore have taken the serial past the highest that
-	 * we have seen. A server ignores an SOA record whose serial is lower
-	 * than its own (RFC 2136 3.4.2.2).
+	 * we have seen, perhaps by more than the margin. The server would then
+	 * ignore our SOA record for its lower serial (RFC 2136 3.4.2.2).
 	 * Test: test_serial, "higher than any seen".
 	 */
 	if (dns_serial_is_lower(highest, serial))
@@ -151,6 +152,12 @@ find_awaiting_edit(const struct plan *plan, const struct diff_name *name)
 	const struct diff_record *record;
 	target_set targets = TARGETS_EMPTY;
 
+	/*
+	 * This pass only gives the source its lost version back, and marks no
+	 * RRset as edited. The targets that lack the second edit would seem to
+	 * be in sync.
+	 * Test: test_second_edit_survives_after_an_omitted_pass.
+	 */
 	if (name->verdict == NAME_EDITED_AGAIN)
 		return plan->read & find_differing(name, plan->edit_source);
 	for (record = name->records; record != NULL; record = record->next)
@@ -189,6 +196,11 @@ add_behind(struct plan *plan, const struct diff_name *name,
 		if (merged->oldest_missing > plan->in_flight_above[t])
 			continue;
 		finding->overdue++;
+		/*
+		 * A name that clients keep updating differs in every pass, each
+		 * time by another update. It must neither turn queries away
+		 * from the target, nor keep a source from getting its right.
+		 */
 		if (name->is_persistent)
 			finding->has_persistent_miss = true;
 	}
@@ -272,6 +284,11 @@ plan_repairs(struct plan *plan, struct diff *diff)
 		plan_name(plan, diff, &diff->names[i]);
 	assert(targets_contain_all(plan->read, plan->unfilled));
 	TARGETS_FOREACH (t, plan->read) {
+		/*
+		 * A is in conflict with B, and B stops. Only a pass that has
+		 * read B again may end the conflict, so remember who was read.
+		 * Test: test_results, "conflict survives a partial pass".
+		 */
 		if (plan->findings[t].conflicts > 0)
 			plan->witnesses[t] |= plan->read;
 		else if (!plan_has_earlier_conflict(plan, t))
@@ -379,6 +396,8 @@ raise_refused(
 		target_set differing =
 		    diff_rrset_differing(rrset, targets_first(holders));
 
+		/* An RRset above SYNCED does not keep the copy from joining, so
+		 * it needs no new version. */
 		if (!targets_overlap(changing, refusing) ||
 		    version_of(&stamp, rrset->type) > synced)
 			continue;
@@ -557,6 +576,11 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 			*new = plan->copies.top;
 		else
 			*new = markers[t];
+		/*
+		 * A copy that is still being filled keeps its nonce in any
+		 * case. Without it, the fill would not notice a second restore.
+		 * Test: test_markers, "not filled".
+		 */
 		if (targets_contain(current_copies(plan) | filled, t))
 			new->nonce = is_unresolved(plan, t, &markers[t])
 					 ? markers[t].nonce

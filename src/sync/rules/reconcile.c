@@ -38,6 +38,11 @@ reconcile_markers(struct reconcile *reconcile, const struct diff *diff)
 		if (marker_is_final(&diff->markers[t]))
 			targets_add(&final, t);
 	}
+	/*
+	 * No marker can be trusted. The malformed ones are deleted, and the
+	 * daemon then marks the zone anew.
+	 * Test: test_markers_are_reconciled, "all malformed".
+	 */
 	if (targets_is_empty(final))
 		return;
 	/*
@@ -131,6 +136,8 @@ raise_changed(struct reconcile *reconcile, struct diff_name *name,
 		if (targets_is_empty(diff_rrset_changes(rrset)))
 			continue;
 		version_raise_or_widen(stamp, rrset->type, version);
+		/* The source has the last update of this RRset, so none is
+		 * undone. */
 		if (highest <= own)
 			continue;
 		/*
@@ -167,6 +174,8 @@ reconcile_name(struct reconcile *reconcile, const struct diff *diff,
 	    reconcile->is_synced && read_stamps(reconcile, diff, name, stamps);
 	if (has_invalid || !targets_is_empty(changing))
 		reconcile->nnames++;
+	/* The records are equal. A stamp that is merely behind is left to a
+	 * pass, and invalid metadata is removed without a new version. */
 	if (targets_is_empty(changing))
 		return;
 

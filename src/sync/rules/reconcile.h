@@ -31,8 +31,12 @@ struct reconcile {
  * Call it for the command's first comparison only. */
 void reconcile_skip_future(
     struct reconcile *reconcile, const struct diff *diff, uint64_t now_ms);
-/* Sets marker, and wrong_markers to the targets whose marker is malformed or
- * unrelated to it (doc/design/SYNC.md 2, rule 2). */
+/*
+ * Sets reconcile->marker to the source's marker, or to another target's if the
+ * source has no final one. Sets reconcile->wrong_markers to the targets whose
+ * marker is malformed or of another lineage (doc/design/SYNC.md 2, rule 2).
+ * Does nothing if the zone is not synced.
+ */
 void reconcile_markers(struct reconcile *reconcile, const struct diff *diff);
 /*
  * Plans a name, after reconcile_markers(): sets name->is_selected,

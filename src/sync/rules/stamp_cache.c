@@ -47,6 +47,8 @@ stamp_cache_store(
 		struct stamp_cache_entry entry = {
 		    make_id(cache, txn, name), now_us, name->stamp};
 
+		/* A name that is only in the prerequisites has no new version,
+		 * and would only evict an entry that has. */
 		if (name->is_updated)
 			*find_entry(cache, entry.id) = entry;
 	}

@@ -121,6 +121,12 @@ sync_status_writable(const struct sync_status *table, const struct conf *conf,
 			continue;
 		targets_add(&stored, t);
 		markers[t] = load_marker(&status[t].marker);
+		/*
+		 * A pass stores the floor only with the targets that it has
+		 * read. If B has just returned, its entry has an older floor,
+		 * by which an outdated copy would seem to take updates. So the
+		 * highest counts.
+		 */
 		if (status[t].known.purged >= known.purged)
 			known = load_marker(&status[t].known);
 	}

@@ -72,8 +72,11 @@ struct sync_status {
 	char reason[SYNC_REASON_SIZE]; /* cause and remedy, or "" */
 };
 
-/* Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
- * target missed an update or lost a connection after the last pass began. */
+/*
+ * Returns the current state: IN_SYNC and CONFLICT become UNVERIFIED if the
+ * target missed an update or lost a connection after the last pass began
+ * (doc/design/SYNC.md 6).
+ */
 enum sync_state sync_status_state(const struct sync_status *status);
 /*
  * Returns those of the targets that have the best state for the innermost

@@ -128,6 +128,11 @@ txn_store_response(struct txn *txn, struct txn_name *name, size_t target,
 		    version_stamps_equal(&stamp, &name->stored[target]);
 		name->stored[target] = stamp;
 	}
+	/*
+	 * A change shows that a suspect's guards have failed for a concurrent
+	 * write, and not for a cache. Its rejection must then count again.
+	 * Test: test_rejection_stands_if_the_marker_has_changed.
+	 */
 	if (!is_unchanged)
 		targets_remove(&txn->unchanged, target);
 }
@@ -394,6 +399,11 @@ txn_after_read(const struct txn *txn, const struct txn_view *view)
 	 */
 	if (has_quorum(txn->applied, view->required))
 		return step(TXN_CONFIRMED);
+	/*
+	 * Too many targets are down or being filled. No repair of one name ends
+	 * that, so waiting would only hold the slot until the deadline.
+	 * Test: test_step_after_a_read, "too few read".
+	 */
 	if (!has_quorum(txn->writable, view->required))
 		return step(TXN_STALE);
 	/*
@@ -405,6 +415,12 @@ txn_after_read(const struct txn *txn, const struct txn_view *view)
 		return step(TXN_STALE);
 
 	if (!has_quorum(txn->holders, view->required)) {
+		/*
+		 * With "all", B lacks the name's previous update. A write to B
+		 * would build on outdated records, and one to A alone could not
+		 * be confirmed. So wait for B's hint or repair.
+		 * Test: test_step_after_a_read, "addition awaits the repair".
+		 */
 		if (!deletion_unblocks_repair(txn, view))
 			return step(TXN_WAIT);
 	} else if (view->may_wait && is_unexpectedly_behind(txn, view)) {
@@ -586,6 +602,12 @@ build_write(const struct txn *txn, size_t holder, const struct marker *marker,
 	copy_section(&builder, txn->req, MSG_PREREQ);
 	copy_section(&builder, txn->req, MSG_UPDATE);
 	for (name = txn->names; name != NULL; name = name->next) {
+		/*
+		 * A name that is only in the prerequisites needs a guard, but
+		 * no stamp. Otherwise a key could write for names that it may
+		 * only test.
+		 * Test: test_guards_are_the_stored_metadata.
+		 */
 		if (name->is_updated)
 			metadata_add_stamp(&builder, MSG_UPDATE, zone,
 			    &name->hash, &name->stamp);
@@ -607,9 +629,11 @@ txn_build_hint(const struct txn *txn, size_t holder, size_t target,
 	struct marker marker = txn->markers[holder];
 
 	/*
-	 * The source is down, and B applies the write. With B's marker in its
-	 * guard, each hint would fail on the source, whose marker has the flag.
-	 * A source that was not read most likely has the right to edit.
+	 * The edit source is down, and B applies the write. Only the source's
+	 * marker has the right to edit, so with B's marker in its guard, each
+	 * hint would fail there. The same holds with the roles reversed. So the
+	 * guard has the right as it was read from the target itself, or else as
+	 * the configuration suggests.
 	 * Test: test_hint_requires_the_flag_of_its_target.
 	 */
 	if (targets_contain(txn->valid, target))

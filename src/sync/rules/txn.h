@@ -111,8 +111,11 @@ struct txn_step {
 	target_set rejecting; /* TXN_REJECTED returns their RCODE */
 };
 
-/* Adds an owner name to the transaction. The caller provides name, and stored
- * with one element for each target. Returns false if libcrypto fails. */
+/*
+ * Adds an owner name to the transaction. The caller provides the memory, which
+ * must outlive txn: *name, and the array "stored" with an element for each
+ * target. Returns false if libcrypto fails.
+ */
 bool txn_add_name(struct txn *txn, struct txn_name *name,
     const struct name *owner, struct stamp *stored);
 /* Notes a record of the message, whose owner is name. */

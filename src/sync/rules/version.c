@@ -105,6 +105,13 @@ version_raise(struct stamp *stamp, uint16_t type, uint64_t version)
 void
 version_raise_or_widen(struct stamp *stamp, uint16_t type, uint64_t version)
 {
+	/*
+	 * Clients write a tenth type at one name, and the stamp, which is a
+	 * domain name, cannot list it. Without a version, a target that missed
+	 * that write would never be repaired. A version for all types covers
+	 * it.
+	 * Test: test_types_that_get_the_version, "tenth type".
+	 */
 	if (!version_raise(stamp, type, version))
 		(void)version_raise(stamp, TYPE_ANY, version);
 }
@@ -131,8 +138,9 @@ version_held(const struct stamp *stored, uint64_t synced, uint64_t floor)
 	 * A target is restored from before the floor. With the floor as their
 	 * version, its outdated records would be equal in age to the current
 	 * ones, and would never be repaired. But SYNCED alone is too high for a
-	 * current copy: a mux with a slow clock writes a version below SYNCED
-	 * to A, and B would seem to have that write.
+	 * current copy: a write with a low version, such as an edit version,
+	 * reaches A while another mux makes a checkpoint. It is then below
+	 * SYNCED, and B would seem to have it.
 	 * Test: test_marker_counts_up_to_the_floor.
 	 */
 	(void)version_raise(&held, TYPE_ANY, version_min(synced, floor));

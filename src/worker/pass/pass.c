@@ -432,6 +432,8 @@ compare(struct run *run)
 	 * Test: test_target_that_refuses_its_nonce_is_left_out.
 	 */
 	plan_classify(&run->plan, run->diff.markers, session->targets);
+	/* The only current copy has failed in the second transfer. The outdated
+	 * ones that remain must not repair each other. */
 	if (!run->plan.is_comparable)
 		return COMPARISON_IMPOSSIBLE;
 
@@ -820,6 +822,8 @@ find_verified(const struct pass *pass)
 		if (pass->status[t].hints > 0)
 			continue;
 		state = sync_status_state(&pass->status[t]);
+		/* A conflict at one name is no missed update. If it counted, it
+		 * would keep the other targets unverified during any outage. */
 		if (state == SYNC_IN_SYNC || state == SYNC_CONFLICT)
 			targets_add(&verified, t);
 	}
@@ -831,6 +835,11 @@ publish_target(struct run *run, size_t t, bool is_conclusive)
 {
 	const char *error = run->session->errors[t];
 
+	/*
+	 * A target that has refused an RRset is still in the session. It would
+	 * be shown as "behind" for ever, without the name that it refuses.
+	 * Test: test_repeated_refusal_is_one_failure.
+	 */
 	if (targets_contain(run->session->targets, t))
 		error = run->refusals[t];
 	/*

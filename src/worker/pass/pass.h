@@ -63,7 +63,8 @@ struct pass {
 	struct marker markers[CONF_TARGETS_MAX]; /* as transferred */
 };
 
-/* Prepares zeroed memory for a zone with these targets. */
+/* Initialises the memory of a zone with these targets. The caller has zeroed
+ * it. */
 void pass_memory_init(struct pass_memory *memory, target_set targets);
 /* Frees what memory points to, but not the struct itself. */
 void pass_memory_free(struct pass_memory *memory);

@@ -261,6 +261,8 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 {
 	const char *why = explain_edit_right(plan);
 
+	/* If only outdated copies are up, this pass has not judged the right to
+	 * edit. The text would be about an earlier pass, and could be wrong. */
 	if (target != plan->edit_source || !plan->is_comparable || why == NULL)
 		return;
 	sbuf_addf(text, "%sdirect edits are not copied %s",
@@ -415,6 +417,11 @@ publish_state(
 		sbuf_addf(
 		    &reason, "%.*s", SYNC_REASON_SIZE - 1, status->reason);
 	} else if (state == SYNC_CONFLICT) {
+		/*
+		 * The other side has stopped too, but a repair or a failure in
+		 * between has replaced the conflict's text. The status would
+		 * show a conflict without any reason.
+		 */
 		prefix = "conflict: ";
 		sbuf_add(&reason, "it differed from a name server that cannot "
 				  "be compared now");
@@ -430,6 +437,8 @@ publish_state(
 		    "its bookkeeping records have times ahead of this host's "
 		    "clock; check the clock of each host that runs ddns-mux");
 	}
+	/* A reinstalled source has no right to edit while it is repaired. That
+	 * is expected, and a text about it would be logged as a warning. */
 	if (!is_repeated && state != SYNC_BEHIND)
 		describe_edit_right(publish->plan, target, &reason);
 	set_reason(publish, target, prefix, reason.text);

@@ -709,8 +709,11 @@ sync_target_replaced(struct sync *sync, size_t target)
 void
 sync_request(struct sync *sync, uint64_t since_us)
 {
-	/* The parent repeats its last request with every change of the live
-	 * settings. */
+	/*
+	 * The parent repeats its last request with every change of the live
+	 * settings, such as the log level. Each would wake the thread for
+	 * nothing.
+	 */
 	if (since_us <= sync->requested_us)
 		return;
 	sync->requested_us = since_us;
@@ -720,6 +723,8 @@ sync_request(struct sync *sync, uint64_t since_us)
 void
 sync_request_limited(struct sync *sync, uint64_t since_us)
 {
+	/* The parent repeats this request with every change of the live
+	 * settings too, which would wake the thread for nothing. */
 	if (since_us <= sync->limited_us)
 		return;
 	sync->limited_us = since_us;
@@ -888,8 +893,12 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 	if (missed > 0)
 		(void)atomic_compare_exchange_strong(
 		    &status->missed_updates, &missed, missed - 1);
-	/* A target has returned, and its pass leaves a second for the hints.
-	 * Without a wakeup, it would stay unverified for all of that second. */
+	/*
+	 * A target has returned, and is due for a pass, because its last miss
+	 * is later than its last pass. The schedule delays that pass by 1 s
+	 * while there are hints. Without a wakeup after the last one, the
+	 * target would stay unverified for all of that time.
+	 */
 	if (--status->hints == 0 && status->missed_us >= status->pass_us)
 		wakeup_signal(&zone->sync->wakeup);
 }

@@ -22,8 +22,11 @@ struct xfr_out {
 	uint8_t data[DNS_MSG_MAX];
 };
 
-/* Starts the response to a signed AXFR or IXFR query. hmac is the context of
- * the client's key. query and hmac must outlive the transfer. */
+/*
+ * Starts the response to a signed AXFR or IXFR query (RFC 5936 2.2, RFC 1995
+ * 4). hmac is the context of the client's key. query and hmac must outlive the
+ * transfer.
+ */
 void xfr_out_init(
     struct xfr_out *transfer, const struct request *query, struct hmac *hmac);
 /*

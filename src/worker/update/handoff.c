@@ -159,8 +159,10 @@ handoff_add(struct handoff *handoff, struct sync_zone *zone, target_set targets,
 		struct ring *ring = &handoff->queues[t].ring;
 
 		/*
-		 * A long outage fills the queue, which must not grow. The
-		 * caller then leaves this update to a pass.
+		 * A long outage fills the queue, or an update of many names
+		 * exceeds the buffer of a job. Neither may grow, because
+		 * nothing is allocated per update. The caller then leaves this
+		 * update to a pass.
 		 * Test: test_hint_that_does_not_fit_is_a_miss.
 		 */
 		if (!txn_build_hint(
@@ -380,6 +382,11 @@ end_check(struct handoff *handoff, size_t t)
 	if (job->result.is_unreachable)
 		return;
 	copy->checked_us = queue->check_us;
+	/*
+	 * The target has returned without the zone, or from a backup. Hints
+	 * would fail there, or would raise its serial and so hide the restore.
+	 * Test: test_restored_target_gets_no_hints, "lower serial".
+	 */
 	if (!msg_find_soa(
 		queue->response, job->result.response_len, &soa, &serial) ||
 	    sync_is_serial_lower(job->hint.zone, t, serial))
@@ -450,8 +457,8 @@ end_backlog(struct handoff *handoff, size_t t)
 {
 	struct hint_queue *queue = &handoff->queues[t];
 
-	/* A distant target gets hints all the time, which would fill the
-	 * log. */
+	/* A distant target gets hints all the time, without any outage. A line
+	 * each time that its queue empties would fill the log. */
 	if (queue->has_waited && queue->napplied > 0)
 		log_notice("target %s: %zu missed update%s delivered",
 		    handoff->setup.conf->targets[t].name, queue->napplied,

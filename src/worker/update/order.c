@@ -29,6 +29,8 @@ order_enqueue(struct order *order, struct update *update,
 	 */
 	if (entry != NULL && entry->update == update)
 		return entry;
+	/* Reuse entries first. The table is large, and its pages need no memory
+	 * until they are touched. */
 	if ((entry = order->free) != NULL)
 		order->free = entry->next;
 	else if (order->ntouched < order->capacity)

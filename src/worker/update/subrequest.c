@@ -181,6 +181,11 @@ subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
 		(void)submit_job(
 		    pool, update, t, &message->parsed, NULL, now_us);
 	} else {
+		/*
+		 * The prerequisites, or a suspect's guards, do not fit into a
+		 * message. No result will arrive, so the read would wait until
+		 * the update expires.
+		 */
 		update->cause = STAT_SYNC_TOO_LARGE;
 		txn_store_dry_run(&update->txn, t, &too_large);
 		count_read_result(update, t);

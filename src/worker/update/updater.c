@@ -264,6 +264,12 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	update->is_silent =
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
 	report_missed(update);
+	/*
+	 * A write that all targets have refused exists nowhere. If its version
+	 * were remembered, updates of the name would fail while any target is
+	 * down.
+	 * Test: test_refused_version_is_not_remembered.
+	 */
 	if (rcode == RCODE_NOERROR)
 		remember_versions(updater, update);
 	if (update->retry != NULL) {
@@ -320,6 +326,14 @@ reserve(struct updater *updater, struct update *update, enum counter error)
 static void
 end_coalescing(struct updater *updater, struct update *update)
 {
+	/*
+	 * A target has lost the original, which ends with SERVFAIL. The client
+	 * has retried for just that case, so the retry must get its own
+	 * attempt. Any other RCODE is final, and a second attempt could even
+	 * turn NOERROR into YXDOMAIN, because the original has created the
+	 * name.
+	 * Test: test_retry_of_a_failed_update_is_forwarded_after_its_deadline.
+	 */
 	if (update->original_rcode != RCODE_SERVFAIL) {
 		update->is_coalesced = true;
 		decide(updater, update, update->original_rcode);
@@ -355,6 +369,11 @@ updater_submit(struct updater *updater, struct update *update,
 	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
 	error = name_table_add(&updater->names, update);
+	/*
+	 * If the table of names was full, the update is in only some of its
+	 * queues, and an update of the other names in between would go
+	 * unnoticed.
+	 */
 	if (error == STAT_NO_CAUSE)
 		original = name_table_find_original(update);
 	if (original == NULL) {
@@ -518,6 +537,11 @@ updater_result(
 	const struct subrequest *subrequest =
 	    subrequest_release(&updater->pool, target, result->job_id);
 
+	/*
+	 * B has stalled once, and now responds again. If it stayed in the set,
+	 * its writes would be cancelled at once in every later burst.
+	 * Test: test_silent_target_does_not_fill_the_slots.
+	 */
 	if (result->received.kind != FORWARD_NO_RESPONSE)
 		targets_remove(&updater->stalled, target);
 	if (subrequest->kind == SUBREQUEST_WRITE)
@@ -664,6 +688,12 @@ end_read(struct updater *updater, struct update *update)
 			    sync_converged_us(update->zone));
 	step = txn_after_read(txn, &view);
 	txn->suspects = step.suspects;
+	/*
+	 * The dry runs have ended the update, so no write supplies the targets'
+	 * results. The client would not get their RCODE, and the log would not
+	 * say which target has rejected it.
+	 * Test: test_rejected_dry_run_gives_its_rcode.
+	 */
 	if (step.action == TXN_REJECTED || step.action == TXN_CONFLICT ||
 	    step.action == TXN_AGGREGATE)
 		adopt_dry_runs(updater, update);
@@ -724,6 +754,11 @@ read_due_us(const struct updater *updater, struct update *update)
 	target_set rejecting =
 	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE);
 
+	/*
+	 * A target that has gone down, or has failed one query, cannot become a
+	 * holder. Waiting for its other responses would only delay the client.
+	 * Test: test_read_does_not_wait_for_a_target_that_is_down.
+	 */
 	if (targets_is_empty(awaited))
 		return MONO_AT_ONCE;
 	/*
@@ -738,6 +773,13 @@ read_due_us(const struct updater *updater, struct update *update)
 	}
 	if (!update->has_grace)
 		return MONO_NEVER;
+	/*
+	 * The update has been queued until just before its deadline, and B,
+	 * which has the newest version, responds a moment after A. If the
+	 * deadline ended this first read, the update would be applied to A's
+	 * outdated records.
+	 * Test: test_first_read_outlasts_the_deadline.
+	 */
 	if (update->txn.attempts == 0)
 		return update->grace_end_us;
 	/*
@@ -896,8 +938,11 @@ cancel(struct updater *updater, struct update *update)
 static bool
 may_cancel(const struct updater *updater, const struct update *update)
 {
-	/* In a burst, a healthy target is a little behind the fastest one. It
-	 * would miss updates if they were cancelled at once. */
+	/*
+	 * In a burst, a healthy target is a little behind the fastest one. It
+	 * would miss updates if they were cancelled at once.
+	 * Test: test_silent_target_does_not_fill_the_slots.
+	 */
 	if (updater->now_us >= update->fanout.sent_us + STRAGGLER_US)
 		return true;
 	/*
@@ -957,6 +1002,11 @@ release(struct updater *updater, struct update *update)
 	TAILQ_REMOVE(&updater->updates, update, link);
 	assert(updater->ndecided > 0);
 	updater->ndecided--;
+	/*
+	 * An update that no target has applied must not show all of them as one
+	 * update behind.
+	 * Test: test_prerequisites_alone_are_not_missed.
+	 */
 	if (update->zone != NULL && !targets_is_empty(update->applied))
 		sync_applied(update->zone, update->applied);
 	updater->setup.release(updater->setup.arg, update);

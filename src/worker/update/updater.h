@@ -32,7 +32,7 @@ enum update_state {
 	UPDATE_QUEUED, /* behind an earlier update of one of its names */
 	UPDATE_COALESCED, /* a retry that waits for its original's result */
 	UPDATE_READING, /* querying the markers and stamps; the dry run */
-	UPDATE_DELAYED, /* too few targets hold the current version */
+	UPDATE_DELAYED, /* waiting for a target to get the current version */
 	UPDATE_WRITING,
 	UPDATE_DECIDED /* rcode is final; slower targets may still be awaited */
 };

@@ -334,11 +334,13 @@ static void
 test_attempts_are_limited(void **state)
 {
 	static const struct copy edited[COPIES] = {
-	    {FLAGGED, "a31", "a2"}, {CURRENT, "a31", "a1"}};
+	    {FLAGGED, "t31", "t2"}, {CURRENT, "t31", "t1"}};
 	static const struct copy copying[COPIES] = {
-	    {FLAGGED, "a32", "a2"}, {CURRENT, "a31", "a1"}};
+	    {FLAGGED, "t32", "t2"}, {CURRENT, "t31", "t1"}};
+	static const struct copy beside[COPIES] = {
+	    {FLAGGED, "t31", "a1 t2"}, {CURRENT, "t31", "t1"}};
 	static const struct copy corrected[COPIES] = {
-	    {FLAGGED, "a31", "a3"}, {CURRENT, "a31", "a1"}};
+	    {FLAGGED, "t31", "t3"}, {CURRENT, "t31", "t1"}};
 	struct passes p = {.source = SOURCE};
 	unsigned i;
 
@@ -353,6 +355,9 @@ test_attempts_are_limited(void **state)
 	plan_pass(&p, edited);
 	assert_int_equal(plan_versions(&p.plan, &p.diff), 0);
 	assert_int_equal(p.plan.findings[1].conflict->verdict, NAME_UNSTORABLE);
+
+	plan_pass(&p, beside);
+	assert_int_equal(p.diff.names->verdict, NAME_EDITED);
 
 	plan_pass(&p, corrected);
 	assert_int_equal(plan_versions(&p.plan, &p.diff), ONLY_SOURCE);

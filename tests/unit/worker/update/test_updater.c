@@ -142,6 +142,8 @@ answer_update(size_t target, struct outcome outcome)
 	    .job_id = job.job_id, .outcome = outcome};
 
 	assert_null(job.response);
+	if (outcome.class != OUTCOME_FAILED)
+		result.received.kind = FORWARD_VALID;
 	updater_result(updater, target, &result);
 	run_after(0);
 }
@@ -247,6 +249,42 @@ test_read_waits_for_the_write_in_flight(void **state)
 	answer_read(B, no_stamp);
 }
 
+static void
+test_first_read_outlasts_the_deadline(void **state)
+{
+	struct update *update = submit_until(ADD, now_us + 1);
+
+	(void)state;
+	answer_read(A, no_stamp);
+	run_after(1);
+	answer_read(B, stamp_of("a50"));
+	assert_int_equal(update->fanout.sent, targets_only(B));
+}
+
+static void
+test_read_does_not_wait_for_a_target_that_is_down(void **state)
+{
+	struct update *update = submit(ADD);
+
+	(void)state;
+	usable = targets_only(A);
+	answer_read(A, no_stamp);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
+test_rejected_dry_run_gives_its_rcode(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	usable = targets_only(A);
+	update = submit(ADD_IF);
+	answer_read(A, no_stamp);
+	answer_update(A, rejected);
+	assert_true(has_rcode(update, RCODE_NXRRSET));
+}
+
 /* Writes */
 
 static void
@@ -312,6 +350,13 @@ test_silent_target_does_not_fill_the_slots(void **state)
 	run_after(0);
 	assert_int_equal(ncancelled, 1);
 
+	host.data[1]++;
+	submit(ADD_PLAIN);
+	answer_update(A, applied);
+	run_after(0);
+	assert_int_equal(ncancelled, 2);
+
+	answer_update(B, applied);
 	host.data[1]++;
 	submit(ADD_PLAIN);
 	answer_update(A, applied);
@@ -436,6 +481,16 @@ test_remembered_version_needs_a_missing_target(void **state)
 	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
 }
 
+static void
+test_refused_version_is_not_remembered(void **state)
+{
+	(void)state;
+	usable = targets_only(A);
+	submit_and_read();
+	answer_update(A, refused);
+	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
+}
+
 /* Retries */
 
 static void
@@ -499,6 +554,10 @@ main(void)
 	    TEST(test_version_is_remembered_after_a_retry),
 	    TEST(test_retry_of_a_decided_update_is_forwarded),
 	    TEST(test_retry_does_not_expire_before_its_original),
+	    TEST(test_first_read_outlasts_the_deadline),
+	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
+	    TEST(test_rejected_dry_run_gives_its_rcode),
+	    TEST(test_refused_version_is_not_remembered),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
