@@ -253,8 +253,12 @@ judge_right(struct edit_state *edits, const struct edit_view *view,
 		return RIGHT_REVOKED;
 	}
 	/*
-	 * The source is restored from an old backup, which includes the flag.
-	 * Until it has been filled, its old records must not pass for edits.
+	 * The source is reinstalled, or restored from an old backup. Until it
+	 * has been filled, its missing or old records must not pass for edits.
+	 * A pass removes a restored flag when it writes the nonce, so a flag on
+	 * a copy that is not current can only come from a marker edited by
+	 * hand.
+	 * Test: test_right_is_granted_and_lost.
 	 * Test: test_version_of_an_edit, "restored source".
 	 */
 	if (!source_in(view, view->flagged) || !source_in(view, view->current))

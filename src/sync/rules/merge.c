@@ -310,8 +310,9 @@ merge_name(const struct diff *diff, struct diff_name *name,
 	 */
 	find_behind(&merge);
 	/*
-	 * No record is repaired, so no stamp may be either. With equal stamps,
-	 * the lease in the history above would pass for an edit at once.
+	 * A lease on B clashes with a CNAME on the source, so no record is
+	 * repaired. If the source got the lease's stamp anyway, the next pass
+	 * would take the lease for an edit of B, and remove it.
 	 * Test: test_plan_in_any_order_of_targets, "clash with an edit".
 	 */
 	if (!targets_is_empty(merge.result.unmergeable)) {

@@ -39,7 +39,8 @@ reconcile_markers(struct reconcile *reconcile, const struct diff *diff)
 			targets_add(&final, t);
 	}
 	/*
-	 * No marker can be trusted. The malformed ones are deleted, and the
+	 * A tool has damaged all markers, so no target can supply the correct
+	 * one. It stays zeroed, which deletes the malformed markers, and the
 	 * daemon then marks the zone anew.
 	 * Test: test_markers_are_reconciled, "all malformed".
 	 */
@@ -174,8 +175,12 @@ reconcile_name(struct reconcile *reconcile, const struct diff *diff,
 	    reconcile->is_synced && read_stamps(reconcile, diff, name, stamps);
 	if (has_invalid || !targets_is_empty(changing))
 		reconcile->nnames++;
-	/* The records are equal. A stamp that is merely behind is left to a
-	 * pass, and invalid metadata is removed without a new version. */
+	/*
+	 * Only the stamps differ, because B has missed a renewal. The plan
+	 * shows no change of this name, so the operator has not agreed to a
+	 * write of it. A pass repairs that stamp.
+	 * Test: test_names_are_reconciled, "only the stamps differ".
+	 */
 	if (targets_is_empty(changing))
 		return;
 
@@ -183,8 +188,9 @@ reconcile_name(struct reconcile *reconcile, const struct diff *diff,
 		name->repair.targets = changing;
 	} else if (raise_changed(reconcile, name, stamps, now_ms, random)) {
 		/*
-		 * The source gets the version too, and first. Otherwise a pass
-		 * could meanwhile copy the rejected records to it.
+		 * The source gets the version too, and muxctl/cmd_sync.c writes
+		 * there first. Otherwise a pass could meanwhile copy the
+		 * rejected records to the source.
 		 * Test: test_names_are_reconciled, "the source is behind".
 		 */
 		name->repair.targets = reconcile->targets;

@@ -118,7 +118,7 @@ sync_status_writable(const struct sync_status *table, const struct conf *conf,
 
 	TARGETS_FOREACH (t, read) {
 		if (status[t].has_marker == 0)
-			continue;
+			continue; /* no pass has read this target */
 		targets_add(&stored, t);
 		markers[t] = load_marker(&status[t].marker);
 		/*

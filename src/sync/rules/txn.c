@@ -604,8 +604,9 @@ build_write(const struct txn *txn, size_t holder, const struct marker *marker,
 	for (name = txn->names; name != NULL; name = name->next) {
 		/*
 		 * A name that is only in the prerequisites needs a guard, but
-		 * no stamp. Otherwise a key could write for names that it may
-		 * only test.
+		 * has no new version. Writing its stamp anyway would leave a
+		 * record for each name that a client tests, and could break
+		 * another writer's guard.
 		 * Test: test_guards_are_the_stored_metadata.
 		 */
 		if (name->is_updated)

@@ -210,7 +210,8 @@ is_unchanged(struct sync_zone *zone)
 	struct session *session = zone->sync->session;
 	size_t t;
 
-	/* No match is possible then, so save the queries. */
+	/* If the last pass has left no digest, or a target is missing now, the
+	 * digests cannot match, and the queries would be wasted. */
 	if (zone->cached->digest == FLOOR_CACHE_NO_DIGEST ||
 	    session->targets != zone->targets)
 		return false;

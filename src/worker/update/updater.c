@@ -242,8 +242,9 @@ static void
 remember_versions(struct updater *updater, const struct update *update)
 {
 	/*
-	 * A coalesced retry has read nothing. Its empty stamps would replace
-	 * those of its original, and B could then give the name away.
+	 * Only A applies an update, and its coalesced retry has read nothing.
+	 * The retry's empty stamps would replace those of the original. If A
+	 * then failed, B would give the name to a second client.
 	 * Test: test_version_is_remembered_after_a_retry.
 	 */
 	if (update->zone == NULL || update->is_coalesced)
