@@ -72,15 +72,13 @@ for f in README tests/README doc/[A-Z]* doc/design/* conf/*/pkg/DESCR \
 	    error "$f: non-ASCII, too wide or trailing space: $found"
 done
 
-# Comments do not count towards the length of a file.
 found=$(for f in $sources; do
 	awk -v f="$f" '
 	    /^\{/ { start = NR }
 	    /^\}/ { if (start && NR - start > 100)
 			printf "%s:%d: %d lines\n", f, start, NR - start
 		    start = 0 }
-	    !/^\t*(\/\*| \*)/ { lines++ }
-	    END { if (lines > 800) printf "%s: %d lines\n", f, lines }' "$f"
+	    END { if (NR > 800) printf "%s: %d lines\n", f, NR }' "$f"
 done)
 [ -z "$found" ] || error "too long: $found"
 exit $failed

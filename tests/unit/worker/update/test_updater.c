@@ -337,6 +337,7 @@ test_silent_target_does_not_fill_the_slots(void **state)
 	size_t i;
 
 	(void)state;
+	may_cancel = true;
 	for (i = 0; i < 5; i++) {
 		host.data[1]++;
 		submit(ADD_PLAIN);

@@ -27,6 +27,7 @@ static struct sync_zone *zone;
 static struct handoff *handoff;
 static struct target_job jobs[JOBS_MAX];
 static size_t job_targets[JOBS_MAX], njobs, ncancelled, nreleased;
+static bool may_cancel; /* otherwise a cancellation fails the test */
 static struct name host; /* of the next update */
 static struct conf_client key;
 static struct updater *updater;
@@ -48,6 +49,7 @@ target_cancel(struct target *t, struct job_id job_id)
 {
 	(void)t;
 	(void)job_id;
+	assert_true(may_cancel);
 	ncancelled++;
 }
 
@@ -127,6 +129,7 @@ set_up(void **state)
 		status[t].has_serial = true;
 		status[t].pass_us = tick();
 	}
+	may_cancel = false;
 	njobs = ncancelled = nreleased = 0;
 	host = sync_host;
 	return 0;
