@@ -642,8 +642,8 @@ plan_result(const struct plan *plan, size_t target, const struct marker *marker,
 
 	/*
 	 * A joining copy has all records, but its marker has yet to be read
-	 * back. It may still take no updates, so the operator must not be told
-	 * that another server can be stopped.
+	 * back. It may still take no updates. If it were shown as in sync, the
+	 * operator might stop the only server that does.
 	 * Test: test_results, "filled, but no marker".
 	 */
 	if (finding->behind > 0 || !marker_covers(marker, plan->known.purged))

@@ -7,6 +7,8 @@
 #include "sync/io/repair.h"
 
 #include "lib/base/sbuf.h"
+#include "sync/io/serial.h"
+#include "fake_clock.h"
 #include "hex.h"
 #include "session_script.h"
 #include "sync_build.h"
@@ -25,13 +27,14 @@ static struct {
 	struct sbuf sent;
 	char buf[256];
 	unsigned nmessages, nremovals;
+	uint64_t slept_us;
 } x;
 
 void
 session_sleep(struct session *s, uint64_t duration_us)
 {
 	(void)s;
-	(void)duration_us;
+	x.slept_us += duration_us;
 }
 
 static void
@@ -89,6 +92,7 @@ session_exchange(struct session *s, size_t target)
 	}
 	sbuf_add(&x.sent, ";");
 	x.nmessages++;
+	clock_us += SECOND;
 	return rcode;
 }
 
@@ -240,6 +244,18 @@ test_failed_batch(void **state)
 }
 
 static void
+test_repair_pauses_between_batches(void **state)
+{
+	(void)state;
+	set_up("");
+	transfer_three_names();
+	assert_true(diff_end_first(&x.diff, x.session.targets));
+	transfer_three_names();
+	repair_all("*50");
+	assert_int_equal(x.slept_us, BATCH_US);
+}
+
+static void
 test_purge_is_guarded(void **state)
 {
 	(void)state;
@@ -278,7 +294,7 @@ test_truncated_soa_is_not_written(void **state)
 	(void)state;
 	set_up("");
 	assert_int_equal(
-	    repair_serial(&x.session, STALE, &soa, 1), RCODE_FORMERR);
+	    serial_write(&x.session, STALE, &soa, 1), RCODE_FORMERR);
 }
 
 int
@@ -287,6 +303,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_repair_of_a_name),
 	    cmocka_unit_test(test_failed_batch),
+	    cmocka_unit_test(test_repair_pauses_between_batches),
 	    cmocka_unit_test(test_purge_is_guarded),
 	    cmocka_unit_test(test_marker_needs_the_permission_for_stamps),
 	    cmocka_unit_test(test_lost_race_for_a_marker_is_no_failure),
