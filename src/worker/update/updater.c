@@ -475,9 +475,16 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 		decide(updater, update, RCODE_NOERROR);
 		break;
 	case TXN_REJECTED:
+		/*
+		 * After an edit, A lacks a name that B has for another client.
+		 * With A's NXDOMAIN, Kea would try again to add the name,
+		 * without end if only B responds to that. So the kind of update
+		 * selects the RCODE, as in a plain zone.
+		 * Test: test_differing_rejections_end_a_replacement.
+		 */
 		decide(updater, update,
-		    aggregate_rcode(
-			KIND_OTHER, update->fanout.outcomes, step.rejecting));
+		    aggregate_rcode(update->fanout.kind,
+			update->fanout.outcomes, step.rejecting));
 		break;
 	case TXN_CONFLICT:
 		reject(updater, update, STAT_SYNC_CONFLICT, RCODE_REFUSED);

@@ -61,8 +61,10 @@ submit_until(enum form form, uint64_t deadline_us)
 	client->req = (struct request){
 	    .data = client->buf, .client = &key, .targets = served};
 	builder_init(&builder, client->buf, OPCODE_UPDATE, &origin, TYPE_SOA);
-	if (form == ADD_IF || form == ONLY_IF)
+	if (form == ADD_IF || form == ONLY_IF) {
 		builder_add(&builder, MSG_PREREQ, &rr);
+		client->req.forms.prereqs = PREREQ_OTHER;
+	}
 	if (form != ONLY_IF)
 		builder_add(&builder, MSG_UPDATE, &rr);
 	client->req.len = builder_end(&builder, &client->req.msg);
@@ -270,6 +272,22 @@ test_read_does_not_wait_for_a_target_that_is_down(void **state)
 	usable = targets_only(A);
 	answer_read(A, no_stamp);
 	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
+test_differing_rejections_end_a_replacement(void **state)
+{
+	const struct outcome no_name = {
+	    .class = OUTCOME_PREREQUISITE, .rcode = RCODE_NXDOMAIN};
+	struct update *update = submit(ADD_IF);
+
+	(void)state;
+	update->fanout.kind = KIND_REPLACE;
+	answer_read(A, no_stamp);
+	answer_update(A, no_name);
+	answer_read(B, no_stamp);
+	answer_update(B, rejected);
+	assert_true(has_rcode(update, RCODE_NXRRSET));
 }
 
 static void
@@ -559,6 +577,7 @@ main(void)
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
 	    TEST(test_refused_version_is_not_remembered),
+	    TEST(test_differing_rejections_end_a_replacement),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
