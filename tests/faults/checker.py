@@ -3,13 +3,14 @@
 what clients were told and which servers applied an update, but nothing of
 versions or of the rules of sync. run.py checks what needs a running mux."""
 import collections
+import dataclasses
 import math
 from typing import NamedTuple
 
 from history import Write, stamps_in
 from servers import ZONES
 from updates import is_internal, parse, zone_of
-from wire import NOERROR, SOA
+from wire import GOLDEN_KEY, NOERROR, SOA
 from zone import apply_record
 
 EMPTY = frozenset()
@@ -95,12 +96,14 @@ class Checker:
         self.history, self.start, self.source = history, start, edit_source
         self.changes = collections.defaultdict(list)  # by name
         self.unapplied = set()  # names with a false NOERROR
+        self.sent = {(m.mux, m.update.lower()) for m in history.messages}
         writes = collections.defaultdict(list)
         for write in history.writes():
             if write.mux is None:
                 self.add_edit(write)
             elif write.rcode in (NOERROR, None):
-                writes[write.mux, payload(write)].append(write)
+                for member in self.split(write):
+                    writes[write.mux, payload(member)].append(member)
         equal = collections.defaultdict(list)
         for message in history.messages:
             if message.update.records:
@@ -108,6 +111,15 @@ class Checker:
         for key, messages in equal.items():
             for message in messages:
                 self.add_message(message, messages, writes[key])
+
+    def split(self, write):
+        """Returns a write for each client's update in a message of a mux. A
+        repair has none, and a group has several."""
+        members = [dataclasses.replace(write, data=member.signed(GOLDEN_KEY))
+                   for member in parse(write.data).members()]
+        if all((write.mux, payload(member)) in self.sent for member in members):
+            return members
+        return []
 
     def add(self, change):
         for name in {r.owner.lower() for r in change.update.records}:
@@ -222,7 +234,6 @@ class Checker:
     def removals(self):
         """Yields (write, name, record) for each record that a repair removed,
         unless it was edited after the transfer that the repair is based on."""
-        sent = {(m.mux, m.update.lower()) for m in self.history.messages}
         copies = collections.defaultdict(lambda: dict(self.start))
         for event in self.history.applied_order():
             if not isinstance(event, Write):
@@ -235,7 +246,7 @@ class Checker:
                 for record in update.records:
                     copy[record.owner] = apply_record(copy[record.owner],
                                                       record)
-                if event.mux is not None and (event.mux, update) not in sent:
+                if event.mux is not None and not self.split(event):
                     yield from ((event, name, record) for name in before
                                 for record in before[name] - copy[name]
                                 if not self.is_unseen(event, name))

@@ -262,6 +262,8 @@ class Run:
         for daemon in self.world.daemons:
             failures += daemon.crashes()
         counts["records removed by repairs"] = len(removals)
+        counts["groups"] = sum(
+            len(found.split(write)) > 1 for write in self.history.writes())
         counts["edits with the right"] = sum(
             write.has_right for write in self.history.writes())
         counts.update(f"updates with {rcode_text(m.rcode)}"

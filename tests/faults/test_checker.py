@@ -12,7 +12,7 @@ sys.path[:0] = [str(HERE), str(HERE.parent / "e2e/harness")]
 from checker import Checker  # noqa: E402
 from clients import Message, make_update  # noqa: E402
 from history import History, Loss, Write  # noqa: E402
-from updates import add, delete  # noqa: E402
+from updates import add, delete, in_use, stamp_name  # noqa: E402
 from wire import A, GOLDEN_KEY, NOERROR, YXDOMAIN  # noqa: E402
 
 NAME, BOTH, SOURCE = "h.example.org.", (0, 1), 0
@@ -94,6 +94,20 @@ def test_write_that_arrives_after_its_rejection_is_connected_with_it():
     history = history_of([(CLIENT, [0], 1), (CLIENT, [], 2), (REPAIR, [1], 2)])
     history.messages[-1].rcode = YXDOMAIN
     assert Checker(history, {}).limit(NAME, len(BOTH)).startswith("L2")
+
+
+@pytest.mark.parametrize("is_altered", [False, True])
+def test_group_counts_for_each_member(is_altered):
+    history, names = History(), (NAME, f"other-{NAME}")
+    history.messages += (
+        Message(0, make_update([in_use(name)], [delete(name)]), 0, 1, NOERROR)
+        for name in names)
+    group = make_update(
+        map(in_use, names[is_altered:]),
+        [delete(owner) for name in names for owner in (name, stamp_name(name))])
+    history.events.append(
+        Write(0, 0, group.signed(GOLDEN_KEY), 0, 0, 1, NOERROR))
+    assert Checker(history, {}).unapplied == set(names * is_altered)
 
 
 def test_only_repairs_count_as_removals():

@@ -79,6 +79,25 @@ class Update(NamedTuple):
             tuple(r for r in section if not is_internal(r.owner))
             for section in self[1:]))
 
+    def members(self):
+        """Splits a group of guarded writes, each of which ends with its stamps.
+        A member gets the prerequisites of the names that it changes, and those
+        that follow them."""
+        sections = [[]]
+        for record in self.records:
+            if (sections[-1] and is_internal(sections[-1][-1].owner) and
+                    not is_internal(record.owner)):
+                sections.append([])
+            sections[-1].append(record)
+        member_of = {record.owner: i for i, section in enumerate(sections)
+                     for record in section}
+        prerequisites, i = [[] for _ in sections], 0
+        for record in self.prerequisites:
+            i = member_of.get(record.owner, i)
+            prerequisites[i].append(record)
+        return [Update(self.zone, tuple(required), tuple(section))
+                for required, section in zip(prerequisites, sections)]
+
     def result(self, content):
         for record in self.records:
             content = apply_record(content, record)
