@@ -579,6 +579,24 @@ client_start(uint64_t at_us)
 }
 
 void
+client_start_burst(uint64_t at_us)
+{
+	unsigned daemon = below(world.ndaemons);
+	uint8_t host;
+
+	for (host = 1; host <= HOSTS && clients.count < CLIENTS; host++) {
+		struct client *client = &table[clients.count];
+
+		client_start(at_us);
+		client->step = percent(80) ? DDNS_ADD : DDNS_REMOVE_1;
+		client->key = KEY_FULL;
+		client->daemon = daemon;
+		client->zone = EDITED_ZONE;
+		client->host = host;
+	}
+}
+
+void
 client_touch(unsigned zone, unsigned name)
 {
 	struct client *c = &table[clients.count];

@@ -48,6 +48,9 @@ extern struct clients clients;
 
 /* Schedules a random client. */
 void client_start(uint64_t at_us);
+/* Schedules one of Kea's requests for each host of a synced zone, all at once
+ * and through one mux. */
+void client_start_burst(uint64_t at_us);
 /* Starts a client that moves to this name, or leaves it, now. */
 void client_touch(unsigned zone, unsigned name);
 /* Returns the source of a request. Each client has an address of its own. */

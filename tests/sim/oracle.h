@@ -17,7 +17,8 @@
  *
  * Besides: a plain zone gets clients' updates only, in order per name; a worker
  * that is not killed logs the records that it knows it has removed; sync
- * becomes quiet, and purges its stamps.
+ * becomes quiet, and purges its stamps. Each member of a group is judged as a
+ * write of its own (server.c).
  */
 #ifndef SIM_ORACLE_H
 #define SIM_ORACLE_H

@@ -270,6 +270,7 @@ enum target_cause_flag {
 	X(SENT_UDP, "sent_udp", TARGET_REQUESTS, 0, NULL) \
 	X(SENT_TCP, "sent_tcp", TARGET_REQUESTS, 0, NULL) \
 	X(TCP_CONNECTS, "tcp_connects", NONE, 0, NULL) \
+	X(GROUPS, "groups", NONE, 0, NULL) \
 	X(QUERIES, "queries", NONE, 0, NULL) \
 	X(APPLIED, "applied", NONE, 0, NULL) \
 	X(PREREQ_FAILED, "prereq_failed", NONE, 0, NULL) \

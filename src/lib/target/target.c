@@ -9,6 +9,20 @@
 #include "lib/net/sock.h"
 
 static bool
+allocate_group_limits(struct target *target)
+{
+	size_t nzones = target->conf->sync_zones.count;
+
+	if (nzones == 0)
+		return true;
+	target->group_limits = calloc(nzones, sizeof(*target->group_limits));
+	if (target->group_limits == NULL)
+		return false;
+	target_group_reset_limits(target);
+	return true;
+}
+
+static bool
 allocate(struct target *target)
 {
 	size_t nbuckets = 16;
@@ -70,7 +84,7 @@ target_new(const struct target_setup *setup)
 		    target_conf->name, target_conf->tsig.alg->text);
 		errno = ENOTSUP;
 	}
-	if (!has_hmac || !allocate(target)) {
+	if (!has_hmac || !allocate(target) || !allocate_group_limits(target)) {
 		target_free(target);
 		return NULL;
 	}
@@ -88,6 +102,7 @@ target_free(struct target *target)
 	queue_free(&target->jobs);
 	queue_free(&target->results);
 	wakeup_free(&target->wakeup);
+	free(target->group_limits);
 	free(target->pendings);
 	free(target->buckets);
 	free(target->tcp.in.buf);

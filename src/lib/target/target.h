@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The worker's interface to one target: signs and sends requests, and returns
- * one result for each. TCP requests are pipelined in order on one connection.
+ * one result for each. TCP requests are pipelined on one connection. They keep
+ * their order, except that guarded writes are grouped (lib/target/group.h).
  * Ownership: the worker. Threads: its main thread calls these functions. The
  * target's own thread does all signing, verification and I/O.
  */

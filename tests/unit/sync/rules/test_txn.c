@@ -361,6 +361,40 @@ test_rejection_stands_if_the_marker_has_changed(void **state)
 }
 
 static void
+test_marker_query_is_shared_unless_guards_have_failed(void **state)
+{
+	struct request query;
+
+	(void)state;
+	begin();
+	txn_build_query(&x, names, buf, &query);
+	assert_false(query.is_groupable);
+	txn_build_query(&x, NULL, buf, &query);
+	assert_true(query.is_groupable);
+
+	(void)read_with_dry_runs(&current, "y+");
+	(void)read_with_dry_runs(&current, "n+");
+	txn_begin_read(&x);
+	txn_build_query(&x, NULL, buf, &query);
+	assert_false(query.is_groupable);
+}
+
+static void
+test_write_is_groupable_with_those_of_its_key(void **state)
+{
+	struct request request;
+
+	(void)state;
+	begin();
+	add(MSG_PREREQ, "*!");
+	add(MSG_UPDATE, "a=");
+	assert_true(txn_build_update(&x, 0, buf, &request));
+	assert_true(request.is_groupable && request.client == &key);
+	assert_true(txn_build_dry_run(&x, 0, buf, &request));
+	assert_false(request.is_groupable);
+}
+
+static void
 test_step_after_a_write(void **state)
 {
 	static const struct {
@@ -609,6 +643,9 @@ main(void)
 	    cmocka_unit_test(test_300_names_fit),
 	    cmocka_unit_test(test_hint_requires_the_flag_of_its_target),
 	    cmocka_unit_test(test_remembered_versions),
+	    cmocka_unit_test(
+		test_marker_query_is_shared_unless_guards_have_failed),
+	    cmocka_unit_test(test_write_is_groupable_with_those_of_its_key),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
