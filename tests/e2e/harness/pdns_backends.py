@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """PowerDNS on PostgreSQL, MariaDB and LMDB, with its default caches."""
 import contextlib
+import functools
 import itertools
 import os
 import pwd
@@ -10,10 +11,13 @@ import subprocess
 import tempfile
 from pathlib import Path
 
+import pytest
+
 import guide
 import needs
 import servers
 from servers import find_program, key_text, wait_until
+from sync_rig import CLASSES
 
 SCHEMA = "/usr/share/pdns-backend-{0}/schema/schema.{0}.sql"
 COMMON_SETTINGS = re.sub(r"(launch|gsqlite3-.*|.*cache-ttl)=.*\n", "",
@@ -157,6 +161,7 @@ class MariaDB(SqlServer):
     """Has no accounts, and therefore needs no system tables."""
 
     BACKEND = "mysql"
+    USER = pwd.getpwuid(os.geteuid()).pw_name
     # A deadlock aborts the transaction that has changed the fewest rows.
     BEGIN = ("CREATE TEMPORARY TABLE ballast (n INT); BEGIN; "
              "INSERT INTO ballast SELECT seq FROM seq_1_to_1000")
@@ -169,7 +174,7 @@ class MariaDB(SqlServer):
 
     def command(self):
         return [find_program("mariadbd"), "--no-defaults",
-                f"--user={pwd.getpwuid(os.geteuid()).pw_name}",
+                f"--user={self.USER}",
                 f"--datadir={self.dir}/data", f"--socket={self.dir}/socket",
                 "--skip-networking", "--skip-grant-tables",
                 "--innodb-log-file-size=8M",
@@ -275,3 +280,20 @@ lmdb-sync-mode=nosync
 """)
         if not self.data_files():
             self.provision()
+
+
+@pytest.fixture(name="backends", scope="module", autouse=True)
+def fixture_backends():
+    """Adds the backends to the rig's kinds of server. A database server is
+    started when a test first needs it."""
+    with contextlib.ExitStack() as stack, \
+            pytest.MonkeyPatch.context() as patch:
+        running = functools.cache(lambda dbms: stack.enter_context(dbms()))
+        for dbms in PostgreSQL, MariaDB:
+            def make(*args, dbms=dbms, **kwargs):
+                return SqlPowerDNS(running(dbms), *args, **kwargs)
+            patch.setitem(CLASSES, dbms.BACKEND, make)
+            patch.setitem(CLASSES, f"tuned-{dbms.BACKEND}",
+                          functools.partial(make, is_tuned=True))
+        patch.setitem(CLASSES, "lmdb", LmdbPowerDNS)
+        yield

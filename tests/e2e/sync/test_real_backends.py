@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
 """Zone sync with the PostgreSQL, MySQL and LMDB backends of PowerDNS."""
 import concurrent.futures
-import contextlib
 import functools
 import random
 import re
@@ -13,34 +12,16 @@ import dns.rcode
 import pytest
 
 from client import TIMEOUT_S
-from pdns_backends import (LmdbPowerDNS, MariaDB, PostgreSQL, SqlPowerDNS,
-                           powerdns_version)
+from pdns_backends import fixture_backends, powerdns_version
 from servers import FORWARD, HOST
-from sync_rig import (CLASSES, DAY_S, STATIC, absolute, claim, data, eventually,
+from sync_rig import (DAY_S, STATIC, absolute, claim, data, eventually,
                       fixture_rig, marker, release, renew, stamp, stamp_owner)
 
-assert fixture_rig
+assert fixture_rig and fixture_backends
 pytestmark = pytest.mark.xdist_group("backends")
 IS_LMDB_SUPPORTED = powerdns_version() >= (5, 0)
 SQL = ["pgsql", pytest.param("mysql", marks=pytest.mark.large_package)]
 SUPPORTED = [*SQL, "lmdb"] if IS_LMDB_SUPPORTED else SQL
-
-
-@pytest.fixture(name="backends", scope="module", autouse=True)
-def fixture_backends():
-    """Adds the backends to the rig's kinds of server. A database server is
-    started when a test first needs it."""
-    with contextlib.ExitStack() as stack, \
-            pytest.MonkeyPatch.context() as patch:
-        running = functools.cache(lambda dbms: stack.enter_context(dbms()))
-        for dbms in PostgreSQL, MariaDB:
-            def make(*args, dbms=dbms, **kwargs):
-                return SqlPowerDNS(running(dbms), *args, **kwargs)
-            patch.setitem(CLASSES, dbms.BACKEND, make)
-            patch.setitem(CLASSES, f"tuned-{dbms.BACKEND}",
-                          functools.partial(make, is_tuned=True))
-        patch.setitem(CLASSES, "lmdb", LmdbPowerDNS)
-        yield
 
 
 @pytest.mark.parametrize("kind", SUPPORTED)

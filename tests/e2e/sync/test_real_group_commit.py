@@ -1,0 +1,215 @@
+# SPDX-License-Identifier: ISC
+"""Group commit gives the RCODEs and the records of single writes. The control
+is a server of the same kind, which gets one update after another."""
+import concurrent.futures
+import itertools
+import json
+import threading
+import time
+
+import dns.message
+import dns.rcode
+import pytest
+
+import audit_lines
+import sync_rig
+from client import TIMEOUT_S
+from pdns_backends import fixture_backends
+from relay import Link, is_update
+from servers import FORWARD, REVERSE4, make_update, send_update, wait_until
+from sync_rig import (CLASSES, CLIENT_KEY, KEY, STATIC, absolute, claim, data,
+                      eventually, fixture_rig, release, renew)
+
+assert fixture_rig and fixture_backends
+COMMIT_S = 0.02
+BURST = 8  # updates
+NUMBERS = itertools.count()
+KINDS = ["pdns", "bind", "knot", "signed-pdns", "signed-bind", "signed-knot",
+         "pgsql", "lmdb",
+         pytest.param("mysql", marks=pytest.mark.large_package)]
+FULL_RRSET = "".join(f"full 60 A 192.0.2.{n}\n" for n in range(100))
+# Updates, a kind of server that rejects each, and its RCODE.
+BAD_UPDATES = {"add www 60 CNAME mail": ("pdns", "REFUSED"),
+               "add intranet 60 A 192.0.2.1": ("pdns", "REFUSED"),
+               r"add odd 60 TYPE65280 \# 1 00": ("pdns", "FORMERR"),
+               "add a_b 60 A 192.0.2.1": ("bind", "REFUSED"),
+               "add full 60 A 192.0.2.200": ("bind", "SERVFAIL")}
+
+
+class SlowLink(Link):
+    """Delays each write like slow storage, and notes the names of groups. All
+    updates of these tests have one name."""
+
+    def __init__(self, server):
+        super().__init__(server)
+        self.groups = []
+        self.on_group = lambda: None  # like on_update
+
+    def hold(self, request):
+        if not is_update(request):
+            return super().hold(request)
+        update = dns.message.from_wire(request, continue_on_error=True)
+        names = {rrset.name for rrset in update.update
+                 if b"_ddns-mux" not in rrset.name.labels}
+        if not names:
+            return None
+        hooks = [lambda: time.sleep(COMMIT_S)]
+        if len(names) > 1:
+            self.groups.append(names)
+            hooks.append(self.on_group)
+        return self._in_thread(*hooks)
+
+
+class LuaPowerDNS(sync_rig.PowerDNS):
+    """Silently drops the records of the name "wpad"."""
+
+    TEMPLATE = (sync_rig.PowerDNS.TEMPLATE +
+                "lua-dnsupdate-policy-script={dir}/policy.lua\n")
+
+    def configure(self):
+        self.dir.joinpath("policy.lua").write_text(
+            "function updatepolicy(r)\n"
+            f"  return r:getQName():toString() ~= 'wpad.{FORWARD}'\nend\n")
+        super().configure()
+
+
+@pytest.fixture(autouse=True)
+def fixture_slow_links(monkeypatch):
+    monkeypatch.setattr(sync_rig, "Link", SlowLink)
+    monkeypatch.setitem(CLASSES, "lua-pdns", LuaPowerDNS)
+
+
+def start(rig, kind, **settings):
+    """Returns a ddns-mux with one target, which no pass can repair, and the
+    link to that target."""
+    rig.control = rig.launch(kind, "control", STATIC + FULL_RRSET)
+    daemon, server = rig.start(kind, records=STATIC + FULL_RRSET,
+                               unconfirmed="servfail", **settings)
+    return daemon, daemon.links[server]
+
+
+def new_hosts():
+    return [f"pc{n}.floor{n % 2}" for n in itertools.islice(NUMBERS, BURST)]
+
+
+def new_claims():
+    return [claim(host, "one") for host in new_hosts()]
+
+
+def send_burst(daemon, updates, zone=FORWARD):
+    """Sends all updates at once, and returns their RCODEs."""
+    requests = [make_update(CLIENT_KEY, lines, zone) for lines in updates]
+    for number, request in enumerate(requests):
+        request.id = number
+    with daemon.udp_client() as client:
+        client.send_all([request.to_wire() for request in requests])
+        responses = sorted(client.receive() for _ in requests)  # by ID
+    return [dns.rcode.to_text(response[3] & 15) for response in responses]
+
+
+def compare_burst(daemon, updates, zone=FORWARD):
+    """Returns the RCODEs, which must be those of the control."""
+    rcodes = send_burst(daemon, updates, zone)
+    assert rcodes == [send_update(daemon.rig.control.port, KEY, lines, zone)
+                      for lines in updates]
+    return rcodes
+
+
+def compare_in_group(daemon, link, line):
+    """Repeats an update among good ones, until it has been in a group. Returns
+    its RCODE."""
+    name = absolute(line.split()[1])
+
+    def attempt():
+        updates = new_claims()
+        updates.insert(BURST // 2, [line])
+        rcode = compare_burst(daemon, updates)[BURST // 2]
+        return any(name in group for group in link.groups) and rcode
+    return wait_until(attempt, TIMEOUT_S, f"a group with {line}")
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_members_get_the_results_of_the_control(rig, kind):
+    daemon, link = start(rig, kind)
+    hosts = new_hosts()
+    steps = (claim, "one"), (renew, "one"), (release, "two"), (release, "one")
+    # Each host is at another step, so that the groups mix the operations.
+    for turn in range(2 * len(steps)):
+        turns = itertools.islice(itertools.cycle(steps), turn, None)
+        compare_burst(daemon, [make(host, client)
+                               for host, (make, client) in zip(hosts, turns)])
+        assert data(rig.servers[0]) == data(rig.control)
+    for line, (strict_kind, rcode) in BAD_UPDATES.items():
+        found = compare_in_group(daemon, link, line)
+        assert found == rcode or kind != strict_kind, line
+    rig.verify(daemon)
+
+
+def test_record_that_a_policy_drops_is_dropped_alone(rig):
+    daemon, link = start(rig, "lua-pdns")
+    compare_in_group(daemon, link, "add wpad 60 A 192.0.2.1")
+    assert data(rig.servers[0]) == data(rig.control)
+    assert not any(line.startswith("wpad.") for line in data(rig.control))
+
+
+def test_later_member_does_not_rescue_an_mx_record(rig):
+    daemon, _ = start(rig, "bind")
+    updates = [(f"add {own} 60 A 192.0.2.1", f"add {own} 60 MX 10 {other}")
+               for own, other in ("ab", "ba")]
+    compare_burst(daemon, new_claims())
+    assert compare_burst(daemon, new_claims() + updates)[-1] == "REFUSED"
+
+
+def test_plain_zone_gets_one_copy_of_each_update(rig):
+    daemon, link = start(rig, "pdns")
+    compare_burst(daemon, [[f"add {n} 60 PTR pc.{FORWARD}"]
+                           for n in range(BURST)], REVERSE4)
+    assert not link.groups
+
+
+def test_counters_and_audit_log_count_updates(rig):
+    daemon, link = start(rig, "pdns", audit_log=True)
+    before = next(NUMBERS)
+    compare_in_group(daemon, link, "add www 60 CNAME mail")
+    good = next(NUMBERS) - before - 1
+    bad = good // BURST
+
+    def read_counters():
+        target, = json.loads(daemon.ctl("stats", "--json"))["targets"]
+        return target["applied"], target["refused"], target["groups"]
+    eventually(read_counters, (good, bad, len(link.groups)))
+    daemon.stop()
+    rcodes = {record["id"]: record["rcode"]
+              for record in audit_lines.parse(daemon.log.lines)}
+    assert sorted(rcodes.values()) == ["NOERROR"] * good + ["REFUSED"] * bad
+
+
+def test_hints_are_grouped(rig):
+    daemon, _, server = rig.start("pdns", "pdns")
+    with daemon.without_transfers(server):
+        with daemon.without(server):
+            compare_burst(daemon, new_claims() + new_claims())
+        rig.converge()
+    assert daemon.links[server].groups
+
+
+@pytest.mark.parametrize("fault", ["timeout", "disconnect", "reload"])
+def test_fault_during_a_group_loses_no_member(rig, fault):
+    """The server gets the group only after the fault."""
+    timeout_ms = 2000 if fault == "timeout" else None
+    daemon, _, server = rig.start("pdns", "pdns", timeout_ms=timeout_ms)
+    link, may_continue = daemon.links[server], threading.Event()
+    link.on_group = lambda: may_continue.wait(TIMEOUT_S)
+
+    def attempt():
+        compare_burst(daemon, new_claims())
+        return link.groups
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        sending = pool.submit(wait_until, attempt, TIMEOUT_S, "a group")
+        wait_until(lambda: link.groups, TIMEOUT_S, "a group")
+        {"timeout": sending.result, "disconnect": link.disconnect,
+         "reload": daemon.reload}[fault]()
+        may_continue.set()
+        sending.result()
+    rig.converge(daemon)
+    assert not any(map(daemon.removed, rig.servers))
