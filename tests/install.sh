@@ -107,6 +107,11 @@ package	systemd	systemd-analyze
 i386	gcc-i686-linux-gnu	i686-linux-gnu-gcc
 s390x	gcc-s390x-linux-gnu	s390x-linux-gnu-gcc
 s390x	qemu-user	qemu-s390x
+galera	mariadb-server	wsrep_sst_rsync
+galera	galera-4	/usr/lib*/galera/libgalera_smm.so
+galera	galera-arbitrator-4	garbd
+galera	rsync	rsync
+galera	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
 clean	debootstrap	debootstrap
 sudo	sudo	sudo
 '

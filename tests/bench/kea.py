@@ -1,23 +1,58 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Measures hosts per second with kea-dhcp-ddns: directly (one instance per
-name server), through ddns-mux, and through ddns-mux with sync.
+"""Measures how many hosts per second kea-dhcp-ddns adds, renews and removes.
 
-    sh tests/bench/run.sh --kea [--names N,N] [--targets N,N] [--rounds N]
-        [--other FILE] [KIND ...]
+    sh tests/bench/run.sh --kea [--names N] [--rounds N] [--other FILE]
+        [CASE ...]
+
+Set-ups: "direct" is Kea with one name server. The others have two servers:
+"control" with one Kea each, "galera" on a cluster, and "plain" and "sync"
+behind ddns-mux.
 """
 import concurrent.futures
 import contextlib
+import itertools
 import pathlib
 import tempfile
+import threading
 import time
-from statistics import median
+from typing import NamedTuple
 
-from real import (KINDS, cpu_s, parse_args, plain_mux, ratio, servers,
-                  synced_mux)
+from real import KINDS, mux, parse_args, ratio, servers, wait_in_sync
+from galera import DurableMariaDB, start_cluster
+from pdns_backends import SqlPowerDNS
+from relay import Link
+import shim
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 120.0
+KEA_TIMEOUT_MS = 2000  # as "ddns-muxctl export kea" writes it
+DEFAULT_DEADLINE_MS = 400
+TARGETS = 2
+BURST_HOSTS = range(1000000, 1000200)  # those of the second Kea
+STEPS = {"add": "add", "renew": "add", "remove": "remove"}  # Kea's requests
+SERVER_KEY, KEA_KEY, SECOND_KEY = map(servers.random_key,
+                                      ("server.", "kea.", "second."))
+
+
+class Case(NamedTuple):
+    kind: str
+    setups: tuple = ("direct", "sync")  # ratios are relative to the first
+    fsync_ms: int = 0
+    round_trip_s: float = 0
+    inflight: int = MAX_INFLIGHT
+    is_beside_burst: bool = False  # of a second Kea, which has its own key
+
+
+CASES = {
+    **{kind: Case(kind, ("direct", "control", "plain", "sync"))
+       for kind in KINDS},
+    **{f"{kind}-slow": Case(kind, fsync_ms=20) for kind in KINDS},
+    "mariadb": Case("mariadb", ("direct", "control", "sync")),
+    "galera": Case("mariadb", ("galera", "sync")),
+    "lone": Case("pdns", inflight=1),
+    "distant": Case("pdns", round_trip_s=0.1),
+    "beside": Case("pdns", inflight=1, is_beside_burst=True)}
 
 
 def name_of(host):
@@ -66,74 +101,131 @@ class Kea:
 
 
 class Site:
-    """Name servers, optionally behind ddns-mux."""
+    """One set-up of a case. binary is the ddns-mux, if it has one."""
 
-    def __init__(self, stack, directory, kind, count, make_mux, binary):
-        directory.mkdir()
-        keys = [servers.random_key(f"t{i}.") for i in range(count)]
-        found = [stack.enter_context(KINDS[kind](directory / key.name, [key]))
-                 for key in keys]
-        self.mux = None
-        where = list(zip(keys, (server.port for server in found)))
-        if binary:
-            client_key = servers.random_key("client.")
-            self.mux = stack.enter_context(make_mux(found, client_key, binary))
-            where = [(client_key, self.mux.udp[1])]
-        self.keas = [Kea(stack, directory / f"d2-{i}", *to)
-                     for i, to in enumerate(where)]
-        self.pool = stack.enter_context(
-            concurrent.futures.ThreadPoolExecutor(count))
+    def __init__(self, stack, library, case, setup, binary):
+        self.stack, self.case = stack, case
+        self.dir = pathlib.Path(
+            stack.enter_context(tempfile.TemporaryDirectory()))
+        self.storage = stack.enter_context(shim.controlled(library))
+        self.servers = self.start_servers(setup)
+        ports = [self.connect(server) for server in self.servers]
+        keys = SERVER_KEY, SERVER_KEY
+        if setup == "galera":
+            ports = ports[:1]  # Kea uses only the first server that responds
+        elif binary:
+            keys = KEA_KEY, SECOND_KEY
+            ports = [self.start_mux(setup, binary, ports, keys).udp[1]]
+        self.keas = [self.start_kea(f"d2-{port}", keys[0], port)
+                     for port in ports]
+        if case.is_beside_burst:
+            self.second_kea = self.start_kea("second", keys[1], ports[0])
+        self.storage.fsync_ms = case.fsync_ms
 
-    def add(self, count, inflight):
-        return max(self.pool.map(lambda kea: kea.add(count, inflight),
-                                 self.keas))
+    def start_servers(self, setup):
+        if setup == "galera":
+            return start_cluster(self.stack, self.dir, SERVER_KEY)
+        return [self.start_server(self.dir / f"t{i}")
+                for i in range(1 if setup == "direct" else TARGETS)]
 
-    def mux_cpu_s(self):
-        return cpu_s([self.mux.pid, *self.mux.workers()]) if self.mux else 0
+    def start_server(self, directory):
+        enter = self.stack.enter_context
+        if self.case.kind == "mariadb":
+            return enter(
+                SqlPowerDNS(enter(DurableMariaDB()), directory, [SERVER_KEY]))
+        server = KINDS[self.case.kind](directory, [SERVER_KEY])
+        return enter(
+            self.storage.preload(server) if self.case.fsync_ms else server)
+
+    def connect(self, server):
+        """Returns the port at which the server is as distant as it should."""
+        if not self.case.round_trip_s:
+            return server.port
+        link = self.stack.enter_context(Link(server))
+        link.delay_s = self.case.round_trip_s
+        return link.port
+
+    def start_mux(self, setup, binary, ports, keys):
+        sync = {"sync_zones": list(servers.ZONES)} if setup == "sync" else {}
+        daemon = self.stack.enter_context(mux.Mux(
+            [server.as_target(f"t{i}", port=ports[i])
+             for i, server in enumerate(self.servers)],
+            keys, options=(), binary=binary, control_socket=True,
+            client_deadline_ms=DEFAULT_DEADLINE_MS,
+            require_confirmation="available", **sync))
+        if sync:
+            wait_in_sync(daemon)
+        return daemon
+
+    def start_kea(self, name, key, port):
+        return Kea(self.stack, self.dir / name, key, port,
+                   timeout_ms=KEA_TIMEOUT_MS)
+
+    def run_bursts(self, is_done):
+        """Keeps the second Kea busy until the event is set."""
+        while self.case.is_beside_burst and not is_done.is_set():
+            for change in "add", "remove":
+                self.second_kea.change(change, BURST_HOSTS, MAX_INFLIGHT)
+
+    def run_round(self, hosts):
+        """Returns the seconds that each step takes."""
+        def run_step(change):
+            return max(pool.map(
+                lambda kea: kea.change(change, hosts, self.case.inflight),
+                self.keas))
+
+        is_done = threading.Event()
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            bursts = pool.submit(self.run_bursts, is_done)
+            try:
+                return [run_step(change) for change in STEPS.values()]
+            finally:
+                is_done.set()
+                bursts.result()
+
+    def count_lost(self):
+        """The failed requests, and the records that the rounds have left."""
+        empty = set().union(*map(servers.zone_at_start, servers.ZONES))
+        return sum(kea.failed for kea in self.keas) + sum(
+            len(servers.without_metadata(server.contents()) - empty)
+            for server in self.servers)
 
 
-def rounds_of(sites, names, rounds):
-    """Runs the sites alternately. Returns, for each site, a list of (hosts per
-    second, CPU seconds of ddns-mux per host)."""
-    found = [[] for _ in sites]
-    for site in sites:
-        site.add(2 * MAX_INFLIGHT, MAX_INFLIGHT)
-    for _ in range(rounds):
-        for site, results in zip(sites, found):
-            before = site.mux_cpu_s()
-            rate = names / site.add(names, MAX_INFLIGHT)
-            cpu = (site.mux_cpu_s() - before) / names
-            results.append((rate, cpu))
-    return found
+def start_sites(stack, library, case, programs):
+    sites = {}
+    for setup in case.setups:
+        binary = programs["ddns-mux"] if setup in ("plain", "sync") else None
+        sites[setup] = Site(stack, library, case, setup, binary)
+    if "other" in programs:
+        sites["other"] = Site(stack, library, case, "sync", programs["other"])
+    return sites
 
 
-def measure(kind, count, names, args):
-    setups = {"direct": (None, None)}
-    for label, binary in args.programs.items():
-        setups[label] = plain_mux, binary
-        setups[f"{label}-sync"] = synced_mux, binary
+def measure(library, name, count, args):
+    """Runs the set-ups alternately. A rate is that of all rounds together."""
     with contextlib.ExitStack() as stack:
-        directory = pathlib.Path(stack.enter_context(
-            tempfile.TemporaryDirectory()))
-        sites = [Site(stack, directory / label, kind, count, *setup)
-                 for label, setup in setups.items()]
-        found = rounds_of(sites, names, args.rounds)
-    base_rate, _ = zip(*found[0])
-    for label, site, results in zip(setups, sites, found):
-        rate, cpu = zip(*results)
-        print(f"{names:6}  {count} {kind:4}  {label:14}  {median(rate):7.0f}  "
-              f"{ratio(rate, base_rate)}{1e6 * median(cpu):6.0f}"
-              f"{sum(kea.failed for kea in site.keas):8}", flush=True)
+        sites = start_sites(stack, library, CASES[name], args.programs)
+        rounds = {label: [] for label in sites}
+        for first in range(0, count * args.rounds, count):
+            for label, site in sites.items():
+                rounds[label].append(
+                    site.run_round(range(first, first + count)))
+        bases = list(zip(*rounds[CASES[name].setups[0]]))
+        for label, site in sites.items():
+            cells = (f"{count * args.rounds / sum(times_s):7.1f} "
+                     f"{ratio(base_s, times_s)}"
+                     for times_s, base_s in zip(zip(*rounds[label]), bases))
+            print(f"{name:9} {label:7}", *cells, site.count_lost(), flush=True)
 
 
 def main():
-    args = parse_args(__doc__, 5, names=[2000], targets=[2])
-    print(" hosts                          hosts/s"
-          "   to direct            CPU us  failed")
-    for names in args.names:
-        for kind in args.kinds:
-            for count in args.targets:
-                measure(kind, count, names, args)
+    args = parse_args(__doc__, 5, tuple(CASES), names=[200])
+    print("case      set-up ",
+          *(f"{step:>5}/s  ratio".ljust(30) for step in STEPS), "lost")
+    with tempfile.TemporaryDirectory() as directory:
+        library = shim.build(pathlib.Path(directory))
+        for count, name in itertools.product(args.names, args.kinds):
+            measure(library, name, count, args)
 
 
 if __name__ == "__main__":

@@ -4,9 +4,9 @@
 deletions. Two PowerDNS servers; ddns-mux has its default timeouts.
 
     sh tests/bench/run.sh --sync [--names N] [--zones N] [--stamps N]
-        [--rounds N] [--other FILE]
+        [--leases N] [--rounds N] [--other FILE]
         [large | holder | zones | distant | purge | purge_tuned | release |
-         release_pgsql | release_mysql | rate ...]
+         release_pgsql | release_mysql ...]
 """
 import base64
 import contextlib
@@ -29,10 +29,9 @@ from servers import FORWARD, REVERSE6, send_update
 from sync_rig import (CLASSES, CLIENT_KEY, DAY_S, HOUR_S, KEY, Daemon, claim,
                       lookup, marker, renew, stamp)
 
-KEA_TIMEOUT_MS = 2000  # as "ddns-muxctl export kea" writes it
 DEFAULTS = {"client_deadline_ms": 400}  # the harness would raise it
 LIMIT_S = 180
-LEASES, RELEASED_SINGLY, RELEASED_AT_ONCE = 5000, 50, 500
+RELEASED_SINGLY, RELEASED_AT_ONCE = 50, 500
 HOSTS = (f"new-{n}" for n in itertools.count())
 
 
@@ -225,11 +224,11 @@ def purge_tuned(site, args):
     return purge(site, args, "tuned-pdns")
 
 
-def leased_zones():
+def leased_zones(leases):
     """Returns the records of kea.Kea's hosts with their stamps, by zone."""
     found = {zone: [marker(1.5 * DAY_S, 3 * DAY_S)]
              for zone in (FORWARD, REVERSE6)}
-    for n in range(LEASES):
+    for n in range(leases):
         name = f"host-{n}.{FORWARD}"
         address = ip_address(f"2001:db8::{n:x}")
         pointer = f"{address.reverse_pointer}."
@@ -254,11 +253,11 @@ def tree_cpu_s(pid):
             sum(map(tree_cpu_s, children.split())))
 
 
-def release_leases(binary, make_server, databases):
+def release_leases(binary, make_server, databases, leases):
     """Yields the results of removals one by one, and at once. The first
     compare CPU time fairly: after a timeout Kea skips the rest of a request."""
     with Site(binary) as site:
-        records, targets = leased_zones(), []
+        records, targets = leased_zones(leases), []
         for name in "pdns-1", "pdns-2":
             server = make_server(site.dir / name, [KEY], tuple(records))
             for zone, text in records.items():
@@ -270,7 +269,7 @@ def release_leases(binary, make_server, databases):
         daemon = site.enter_context(
             synced_mux(targets, CLIENT_KEY, binary, **DEFAULTS))
         d2 = kea.Kea(site, site.dir / "d2", CLIENT_KEY, daemon.udp[1],
-                     timeout_ms=KEA_TIMEOUT_MS)
+                     timeout_ms=kea.KEA_TIMEOUT_MS)
         pids = [server.process.pid for server in (*targets, *databases)]
         for first, count, inflight in (
                 (RELEASED_AT_ONCE, RELEASED_SINGLY, 1),
@@ -296,7 +295,8 @@ def release(site, args, dbms=None):
                  for is_tuned in (False, True)]
     for _ in range(args.rounds):
         for label, kind in zip(("unchanged", "tuned"), kinds):
-            for result in release_leases(site.binary, kind, databases):
+            for result in release_leases(site.binary, kind, databases,
+                                         args.leases[0]):
                 yield label, result
 
 
@@ -308,23 +308,14 @@ def release_mysql(site, args):
     return release(site, args, MariaDB)
 
 
-def rate(site, args):
-    setups = (None, None), (synced_mux, site.binary)
-    direct, synced = (
-        [hosts_per_s for hosts_per_s, _ in results] for results in
-        kea.rounds_of([kea.Site(site, site.dir / str(i), "pdns", 2, *setup)
-                       for i, setup in enumerate(setups)], 1000, args.rounds))
-    yield "sync to direct", kea.ratio(synced, direct).strip()
-
-
 CASES = {case.__name__: case for case in (
     large, holder, zones, distant, purge, purge_tuned, release, release_pgsql,
-    release_mysql, rate)}
+    release_mysql)}
 
 
 def main():
     args = parse_args(__doc__, 3, tuple(CASES), names=[100000], zones=[1000],
-                      stamps=[30000])
+                      stamps=[30000], leases=[5000])
     for name, (label, binary) in itertools.product(args.kinds,
                                                    args.programs.items()):
         with Site(binary) as site:

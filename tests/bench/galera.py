@@ -1,0 +1,77 @@
+# SPDX-License-Identifier: ISC
+"""PowerDNS on MariaDB, alone or in a Galera cluster. Each commit is flushed."""
+import os
+import shutil
+
+from real import servers
+from namespace import free_port
+from pdns_backends import MariaDB, SqlPowerDNS, run
+
+PROVIDER = "/usr/lib/galera/libgalera_smm.so"
+CLUSTER = "bench"
+
+
+class DurableMariaDB(MariaDB):
+    def command(self):
+        return [*super().command(), "--innodb-flush-log-at-trx-commit=1"]
+
+
+class Node(DurableMariaDB):
+    """Starts a cluster, or joins that of the first node, with rsync."""
+
+    if os.geteuid() == 0:
+        USER = "nobody"  # as whom root's rsync daemon writes
+
+    def __init__(self, first=None):
+        super().__init__()
+        self.address = f"{servers.HOST}:{free_port()}"
+        self.peer = first.address if first else ""
+
+    def configure(self):
+        shutil.chown(self.dir, self.USER)
+        run(servers.find_program("mariadb-install-db"), "--no-defaults",
+            f"--user={self.USER}", f"--datadir={self.dir}/data")
+
+    def command(self):
+        return [*super().command(), "--wsrep-on", "--binlog-format=ROW",
+                "--innodb-autoinc-lock-mode=2",
+                f"--wsrep-sst-receive-address={servers.HOST}:{self.port}",
+                f"--wsrep-provider={PROVIDER}",
+                f"--wsrep-cluster-name={CLUSTER}",
+                f"--wsrep-cluster-address=gcomm://{self.peer}",
+                f"--wsrep-node-address={self.address}",
+                "--wsrep-provider-options="
+                f"gmcast.listen_addr=tcp://{self.address};"
+                f"ist.recv_addr={servers.HOST}:{free_port()}"]
+
+    def answers(self):
+        return super().answers() and "Synchronized with group" in self.log()
+
+
+class Arbitrator(servers.Server):
+    def __init__(self, directory, first):
+        super().__init__(directory)
+        self.peer = first.address
+
+    def command(self):
+        return [servers.find_program("garbd"), "--group", CLUSTER,
+                "--address", f"gcomm://{self.peer}", "--options",
+                f"gmcast.listen_addr=tcp://{servers.HOST}:{self.port}"]
+
+    def answers(self):
+        return "-> SYNCED" in self.log()
+
+
+def start_cluster(stack, directory, key):
+    """Starts two nodes and an arbitrator. Returns the PowerDNS of each node."""
+    enter = stack.enter_context
+    first_node = enter(Node())
+    second_node = enter(Node(first_node))
+    enter(Arbitrator(directory / "garbd", first_node))
+    first = enter(SqlPowerDNS(first_node, directory / "t0", [key]))
+    second_node.sql("SET wsrep_sync_wait = 1; "
+                    f"SELECT count(*) FROM {first.database}.records")
+    second = SqlPowerDNS(second_node, directory / "t1", [key])
+    second.database = first.database
+    stack.callback(second.stop)
+    return [first, second.start()]
