@@ -172,6 +172,16 @@ reject(struct updater *updater, struct update *update, enum counter cause,
 }
 
 void
+updater_limit_deadlines(struct updater *updater, uint64_t deadline_us)
+{
+	struct update *update;
+
+	TAILQ_FOREACH (update, &updater->updates, link)
+		update->fanout.deadline_us =
+		    mono_min(update->fanout.deadline_us, deadline_us);
+}
+
+void
 updater_abort(struct updater *updater)
 {
 	struct update *update;

@@ -143,6 +143,9 @@ void updater_result(
  */
 uint64_t updater_run(struct updater *updater, target_set enabled,
     target_set usable, uint64_t now_us);
+/* Moves the deadline of each update forward to deadline_us (mono_us), unless it
+ * is earlier already. The next updater_run() takes that into account. */
+void updater_limit_deadlines(struct updater *updater, uint64_t deadline_us);
 /* Fails every update that is not decided yet, with SERVFAIL. */
 void updater_abort(struct updater *updater);
 

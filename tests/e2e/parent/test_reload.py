@@ -292,6 +292,22 @@ def test_inflight_update_is_completed(start, targets):
     wait_exited(daemon, old)
 
 
+def test_confirmed_update_gets_its_response_before_the_exit(start, targets):
+    """The worker cannot wait for the second target until the deadline."""
+    fast, = targets("fast")
+    silent, = targets("silent", default=fake.drop)
+    daemon = start([fast, silent.config(timeout_ms=mux.ENDLESS_MS)],
+                   require_confirmation="available", **NO_DEADLINE)
+    with daemon.udp_client() as udp, daemon.tcp_client() as tcp:
+        by_udp, by_tcp = update("a"), update("b")
+        udp.send(by_udp)
+        tcp.send(by_tcp)
+        fast.wait(2)
+        daemon.process.send_signal(signal.SIGHUP)
+        check(tcp.receive(), by_tcp, SIGNED())
+        check(udp.receive(), by_udp, SIGNED())
+
+
 def test_reload_with_a_dead_target_does_not_wait(start, targets):
     one, = targets("one", default=fake.drop)
     two, = targets("two")
