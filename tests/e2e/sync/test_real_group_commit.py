@@ -103,7 +103,10 @@ def send_burst(daemon, updates, zone=FORWARD):
         request.id = number
     with daemon.udp_client() as client:
         client.send_all([request.to_wire() for request in requests])
-        responses = sorted(client.receive() for _ in requests)  # by ID
+        responses = list(itertools.islice(iter(client.receive, None),
+                                          len(requests)))
+    assert len(responses) == len(requests), "an update has got no response"
+    responses.sort()  # by ID
     return [dns.rcode.to_text(response[3] & 15) for response in responses]
 
 
@@ -160,6 +163,16 @@ def test_later_member_does_not_rescue_an_mx_record(rig):
     assert compare_burst(daemon, new_claims() + updates)[-1] == "REFUSED"
 
 
+def test_writes_that_do_not_fit_into_one_message_are_all_applied(rig):
+    daemon, _ = start(rig, "bind")
+    text = " ".join(["x" * 255] * 130)  # more than half of a message
+    compare_burst(daemon, new_claims())
+    for _ in range(BURST):
+        large = [[f"add {host} 60 TXT {text}"] for host in new_hosts()[:2]]
+        assert set(compare_burst(daemon, new_claims() + large)) == {"NOERROR"}
+    assert data(rig.servers[0]) == data(rig.control)
+
+
 def test_plain_zone_gets_one_copy_of_each_update(rig):
     daemon, link = start(rig, "pdns")
     compare_burst(daemon, [[f"add {n} 60 PTR pc.{FORWARD}"]
@@ -195,9 +208,12 @@ def test_hints_are_grouped(rig):
 
 @pytest.mark.parametrize("fault", ["timeout", "disconnect", "reload"])
 def test_fault_during_a_group_loses_no_member(rig, fault):
-    """The server gets the group only after the fault."""
-    timeout_ms = 2000 if fault == "timeout" else None
-    daemon, _, server = rig.start("pdns", "pdns", timeout_ms=timeout_ms)
+    """The server gets the group only after the fault. Reads can be stuck behind
+    the group. A reload cannot wait for their timeout and for a write as well,
+    so that case needs a deadline, which the rig does not have otherwise."""
+    settings = {"timeout": {"timeout_ms": 2000}, "disconnect": {},
+                "reload": {"client_deadline_ms": 2000}}[fault]
+    daemon, _, server = rig.start("pdns", "pdns", **settings)
     link, may_continue = daemon.links[server], threading.Event()
     link.on_group = lambda: may_continue.wait(TIMEOUT_S)
 

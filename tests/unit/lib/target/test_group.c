@@ -44,6 +44,37 @@ test_compatible_writes(void **state)
 	}
 }
 
+static struct request
+query_of(const char *name, uint16_t type, uint8_t buf[DNS_MSG_MAX])
+{
+	struct name owner = name_of(name);
+	struct builder builder;
+	struct request query;
+
+	builder_init(&builder, buf, OPCODE_QUERY, &owner, type);
+	assert_true(metadata_end_request(&builder, &query));
+	query.is_groupable = true;
+	return query;
+}
+
+static void
+test_only_equal_queries_are_compatible(void **state)
+{
+	static uint8_t buf[DNS_MSG_MAX], other_buf[DNS_MSG_MAX];
+	static const struct conf_client key;
+	struct request query = query_of("example.test", TYPE_SOA, buf), other;
+
+	(void)state;
+	other = query_of("example.test", TYPE_SOA, other_buf);
+	other.client = &key;
+	assert_true(group_is_compatible(&query, &other));
+	other = query_of("example.test", TYPE_TXT, other_buf);
+	assert_false(group_is_compatible(&query, &other));
+	other = query_of("elpmaxe.test", TYPE_SOA, other_buf);
+	assert_false(group_is_compatible(&query, &other));
+	assert_false(group_is_compatible(&query, write_of("+a")));
+}
+
 static void
 test_members_are_independent(void **state)
 {
@@ -134,6 +165,7 @@ main(void)
 {
 	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_compatible_writes),
+	    cmocka_unit_test(test_only_equal_queries_are_compatible),
 	    cmocka_unit_test(test_members_are_independent),
 	    cmocka_unit_test(test_message_has_the_marker_guard_once),
 	    cmocka_unit_test(test_each_operation_has_its_limit),
