@@ -4,7 +4,7 @@
  * such as "?host +host". Each is an operation and a name relative to the zone:
  * "?" requires that the name is not in use, "+" adds an address, "-" deletes
  * it, "=" deletes its RRset, "!" deletes the name, and ">" deletes the MX
- * RRset.
+ * RRset. "*" adds a TXT record that fills half of a message.
  */
 #ifndef UNIT_GROUP_BUILD_H
 #define UNIT_GROUP_BUILD_H
@@ -20,14 +20,18 @@ static const struct marker first_marker = {7, 30, 20, 0, false};
 static inline void
 add_operation(struct builder *builder, char operation, const struct name *owner)
 {
+	static const uint8_t empty_strings[DNS_MSG_MAX / 2];
 	struct rr rr = rr_of(owner, "a1");
 
-	if (operation != '+') {
+	if (operation == '*') {
+		rr.type = TYPE_TXT;
+		rd_init(&rr.rdata, empty_strings, sizeof(empty_strings));
+	} else if (operation != '+') {
 		rr.class =
 		    strchr("?-", operation) != NULL ? CLASS_NONE : CLASS_ANY;
 		rr.ttl = 0;
 	}
-	if (strchr("+-", operation) == NULL)
+	if (strchr("+-*", operation) == NULL)
 		rr.rdata.end = 0;
 	if (strchr("?!", operation) != NULL)
 		rr.type = TYPE_ANY;

@@ -135,7 +135,7 @@ in_flight(void)
 static void
 connect_server(unsigned rtt_ms)
 {
-	int fds[2];
+	int fds[2], buffer_size = 2 * STREAM_FRAME_MAX;
 
 	target_io_close_tcp(target);
 	if (server_fd != -1)
@@ -143,6 +143,13 @@ connect_server(unsigned rtt_ms)
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
 	assert_true(
 	    sock_set_flags(fds[0]) != -1 && sock_set_flags(fds[1]) != -1);
+	/* run() needs whole messages, whatever the system's default is. */
+	assert_int_equal(setsockopt(fds[0], SOL_SOCKET, SO_SNDBUF, &buffer_size,
+			     sizeof(buffer_size)),
+	    0);
+	assert_int_equal(setsockopt(fds[1], SOL_SOCKET, SO_RCVBUF, &buffer_size,
+			     sizeof(buffer_size)),
+	    0);
 	server_fd = fds[1];
 	target->tcp.fd = fds[0];
 	target->tcp.state = TCP_OPEN;
@@ -444,6 +451,21 @@ test_equal_queries_share_any_response(void **state)
 }
 
 static void
+test_writes_that_do_not_fit_together_go_alone(void **state)
+{
+	uint32_t first = submit_writes('*', 2);
+
+	(void)state;
+	run(0);
+	assert_int_equal(in_flight()[0], '1');
+	respond(RCODE_NOERROR, COMMIT_MS);
+	assert_string_equal(in_flight(), "1");
+	respond(RCODE_NOERROR, COMMIT_MS);
+	assert_int_equal(results[first].outcome.class, OUTCOME_APPLIED);
+	assert_int_equal(results[first + 1].outcome.class, OUTCOME_APPLIED);
+}
+
+static void
 test_lost_query_is_not_shared_for_ever(void **state)
 {
 	size_t i;
@@ -478,6 +500,7 @@ main(void)
 	    TEST(test_lost_connection_fails_each_member),
 	    TEST(test_cancelled_leader_leaves_the_other_members),
 	    TEST(test_equal_queries_share_any_response),
+	    TEST(test_writes_that_do_not_fit_together_go_alone),
 	    TEST(test_lost_query_is_not_shared_for_ever),
 	    TEST(test_member_does_not_expire_after_a_late_rejection),
 	};
