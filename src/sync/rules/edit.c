@@ -102,12 +102,19 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
 }
 
+bool
+edit_may_have_right(const struct edit_view *view)
+{
+	bool is_source_unread =
+	    view->source != TARGET_NONE && !source_in(view, view->read);
+
+	return is_source_unread || !targets_is_empty(view->flagged);
+}
+
 target_set
 edit_find_endangered(const struct edit_view *view, const struct diff *diff,
     const struct diff_name *name)
 {
-	bool is_source_unread =
-	    view->source != TARGET_NONE && !source_in(view, view->read);
 	target_set references = view->current, endangered = TARGETS_EMPTY;
 	uint64_t floor = view->top.purged;
 	const struct diff_record *record;
@@ -121,7 +128,7 @@ edit_find_endangered(const struct edit_view *view, const struct diff *diff,
 	 * may return with its right, and would undo those records as edits.
 	 * Test: test_own_records_get_no_version_before_the_right_is_gone.
 	 */
-	if (targets_is_empty(view->flagged) && !is_source_unread)
+	if (!edit_may_have_right(view))
 		return TARGETS_EMPTY;
 	/*
 	 * The server is added between the first two passes. The source has its

@@ -65,6 +65,29 @@ has_unversioned_records(
 		   version_of(&merge->held[target], rrset->type), merge->floor);
 }
 
+/*
+ * Returns whether a copy that has joined with a conflict has a record of its
+ * own, and the highest version of the RRset is from before it joined. Only A
+ * has a lease, and is down. B joins with a static record of that name, and gets
+ * its marker. When A returns, the lease would replace the static record. Test:
+ * test_server_that_joins_while_the_only_holder_is_down_keeps_its_records.
+ */
+static bool
+has_joined_with_records(const struct merge *merge,
+    const struct diff_record *rrset, size_t target, uint64_t highest)
+{
+	const struct marker *marker = &merge->markers[target];
+	const struct diff_record *record, *end = diff_next_rrset(rrset);
+
+	if (!marker_is_unresolved(marker) || highest >= marker->nonce)
+		return false;
+	for (record = rrset; record != end; record = record->next) {
+		if ((record->targets & merge->targets) == targets_only(target))
+			return true;
+	}
+	return false;
+}
+
 static void
 merge_rrset(struct merge *merge, struct diff_record *rrset)
 {
@@ -76,7 +99,8 @@ merge_rrset(struct merge *merge, struct diff_record *rrset)
 	TARGETS_FOREACH (t, different) {
 		uint64_t version = version_of(&merge->held[t], rrset->type);
 
-		if (has_unversioned_records(merge, rrset, t)) {
+		if (has_unversioned_records(merge, rrset, t) ||
+		    has_joined_with_records(merge, rrset, t, highest)) {
 			/*
 			 * An operator adds a server that has static records of
 			 * its own. Without a marker they have the lowest

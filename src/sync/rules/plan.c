@@ -340,7 +340,13 @@ plan_join(const struct plan *plan, const struct marker *own, uint64_t nonce)
 {
 	struct marker filling = plan->copies.top;
 
-	filling.synced = own->synced;
+	/*
+	 * B is removed because of a conflict, and is added again days later.
+	 * With its old SYNCED, B would pass for a restored copy, and lose the
+	 * records that only it has. So it joins like a copy without a marker.
+	 * Test: test_conflict_survives_a_removal_for_days.
+	 */
+	filling.synced = marker_is_unresolved(own) ? VERSION_NONE : own->synced;
 	filling.nonce = nonce;
 	return filling;
 }
@@ -505,14 +511,14 @@ find_entitled(const struct plan *plan)
 }
 
 /*
- * Returns whether a copy keeps its nonce after the fill. A new server brings a
- * record, and the operator removes the server because of the conflict. The
- * source regains its right to edit, and the server is added again. Without the
+ * Returns the nonce of a current or filled copy, which is 0 unless the copy is
+ * in conflict. Only B has a record, and the operator removes B because of that
+ * conflict. The source gets the right to edit, and B is added again. Without a
  * nonce, its record would now be undone as an edit.
- * Test: test_nonce_stays_until_the_conflicts_are_resolved, "its own record".
+ * Test: test_conflict_of_the_first_sync_survives_a_removal.
  */
-static bool
-is_unresolved(const struct plan *plan, size_t t, const struct marker *own)
+static uint64_t
+choose_nonce(const struct plan *plan, size_t t, const struct marker *own)
 {
 	bool has_conflict = plan->findings[t].conflicts > 0;
 
@@ -523,20 +529,19 @@ is_unresolved(const struct plan *plan, size_t t, const struct marker *own)
 	 * is down".
 	 */
 	if (marker_is_unresolved(own))
-		return has_conflict || !plan_is_complete(plan);
+		return has_conflict || !plan_is_complete(plan) ? own->nonce : 0;
 	/*
-	 * An empty server is added while two others have a conflict. Records of
-	 * its own would have postponed its join until the flag was gone, so it
-	 * has none. A nonce would needlessly cost the source its right.
+	 * One name is in conflict although the source has its right, or only
+	 * because the source is down. A nonce would cost the source its right,
+	 * and so stop the edits of all other names.
 	 * Test: test_nonce_stays_until_the_conflicts_are_resolved, "a clash
 	 * between the others".
+	 * Test: test_nonce_stays_until_the_conflicts_are_resolved, "an edit
+	 * while the source is down".
 	 */
-	if (!targets_is_empty(plan->edit_view.flagged))
-		return false;
-	/* A restored copy has versions for all its records, and without a
-	 * source nothing is ever undone as an edit. */
-	return has_conflict && marker_is_unversioned(own) &&
-	       plan->edit_source != TARGET_NONE;
+	if (!has_conflict || edit_may_have_right(&plan->edit_view))
+		return 0;
+	return own->nonce != 0 ? own->nonce : MARKER_NONCE_CONFLICT;
 }
 
 /* Returns whether all targets may get the marker next. */
@@ -577,22 +582,21 @@ plan_markers(const struct plan *plan, const struct marker *markers,
 		else
 			*new = markers[t];
 		/*
+		 * All markers are lost, and a missing update delays the new
+		 * ones. Neither the flag nor a nonce can be stored without a
+		 * marker, so the target would be reported for ignoring our
+		 * write. Test: test_no_right_without_a_marker.
+		 */
+		if (!marker_exists(new))
+			continue;
+		/*
 		 * A copy that is still being filled keeps its nonce in any
 		 * case. Without it, the fill would not notice a second restore.
 		 * Test: test_markers, "not filled".
 		 */
 		if (targets_contain(current_copies(plan) | filled, t))
-			new->nonce = is_unresolved(plan, t, &markers[t])
-					 ? markers[t].nonce
-					 : 0;
-		/*
-		 * All markers are lost, and a missing update delays the new
-		 * ones. The flag cannot be stored without a marker, so the
-		 * source would be reported for ignoring our write.
-		 * Test: test_no_right_without_a_marker.
-		 */
-		new->has_edit_right =
-		    targets_contain(entitled, t) && marker_exists(new);
+			new->nonce = choose_nonce(plan, t, &markers[t]);
+		new->has_edit_right = targets_contain(entitled, t);
 		if (!marker_equal(new, &markers[t]))
 			targets_add(&planned.targets, t);
 	}

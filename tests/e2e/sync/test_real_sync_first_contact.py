@@ -53,6 +53,23 @@ def test_server_that_joins_while_the_source_is_down_keeps_its_records(rig):
     resolve_as_advised(rig, daemon, source, production)
 
 
+def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(rig):
+    """The holder has a lease of a name that is static on the new server."""
+    rig.control = rig.launch("bind", "control", PRODUCTION)
+    daemon, source, holder = rig.quick_start("pdns", "bind", records="")
+    with daemon.without(source):
+        assert daemon.send(*claim("h2", "guest")) == "NOERROR"
+        daemon.stop()
+    production = rig.add("pdns", PRODUCTION)
+    daemon = boot(rig, {holder: "refused"})
+    daemon.wait_reason(production, "ddns-muxctl sync")
+    daemon.run_pass()
+    daemon.run_pass()
+    daemon.links[holder].is_cut = False
+    daemon.wait_state(holder, "conflict")
+    resolve_as_advised(rig, daemon, source, production)
+
+
 def test_static_name_does_not_get_the_owner_of_a_lease(rig):
     """With the DHCID, the client could replace or delete the static records."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
@@ -80,6 +97,23 @@ def test_server_that_is_removed_and_added_again_keeps_its_records(rig):
     daemon = boot(rig, {})
     daemon.ctl("wait", status=1)
     resolve_as_advised(rig, daemon, rehearsal, production)
+
+
+@pytest.mark.parametrize("has_source", [True, False])
+def test_conflict_of_the_first_sync_survives_a_removal(rig, has_source):
+    """No server has joined: both were targets when sync was turned on."""
+    rig.control = rig.launch("bind", "control", PRODUCTION)
+    source, production = rig.add("pdns", ""), rig.add("bind", PRODUCTION)
+    daemon = boot(rig, {}) if has_source else rig.daemon(**QUICK_START)
+    daemon.wait_state(production, "conflict")
+    rig.servers.remove(production)
+    daemon.reload(sync_edits_from=source.name)
+    daemon.wait()
+    daemon.stop()
+    rig.servers.append(production)
+    daemon = boot(rig, {})
+    daemon.ctl("wait", status=1)
+    resolve_as_advised(rig, daemon, source, production)
 
 
 def test_empty_server_needs_no_operator_while_clients_come_and_go(rig):

@@ -261,6 +261,25 @@ def pass_days_until_stamps_are_purged(rig, daemon, clock):
     eventually(remaining_stamps, 0)
 
 
+def test_conflict_survives_a_removal_for_days(rig, clock):
+    """The server that returns is below the floor, as if it were restored."""
+    one = rig.add("pdns")
+    two = rig.add("pdns", STATIC + "plotter A 192.0.2.9\n")
+    share_clock(clock, one, two)
+    daemon = rig.daemon(**QUICK_START, sync_edits_from=one.name,
+                        popen=clock.popen)
+    daemon.ctl("wait", status=1)
+    rig.servers.remove(two)
+    daemon.reload()
+    pass_days_until_stamps_are_purged(rig, daemon, clock)
+    rig.servers.append(two)
+    with rig.unchanged():
+        daemon.reload()
+        daemon.ctl("wait", status=1)
+        daemon.wait_state(two, "conflict")
+        daemon.run_pass()
+
+
 def test_hints_are_delivered_after_days_without_a_lease(rig, start, clock):
     """The stamp of the last update that the target applied has been purged."""
     daemon, stale, holder = start_with_clock(rig, start, clock, leases(2))

@@ -157,6 +157,14 @@ test_nonce_stays_until_the_conflicts_are_resolved(void **state)
 		{{FLAGGED, "", "a1"}, {FILLING, "", ""},
 		    {CURRENT, "c50", "c1"}},
 		0},
+	    {"sync has just been turned on",
+		{{MARKER(.synced = SYNCED), "", ""}, {UNMARKED, "", "a1"}},
+		MARKER_NONCE_CONFLICT},
+	    {"a conflict without the right",
+		{{CURRENT, "", ""}, {CURRENT, "", "a1"}},
+		MARKER_NONCE_CONFLICT},
+	    {"an edit while the source is down",
+		{DOWN, {CURRENT, "", "a1"}, {CURRENT, "", ""}}, 0},
 	    {"not resolved", {{CURRENT, "", ""}, {UNRESOLVED, "", "a1"}},
 		NONCE},
 	    {"the source is down", {DOWN, {UNRESOLVED, "", "a1"}}, NONCE},
@@ -173,6 +181,41 @@ test_nonce_stays_until_the_conflicts_are_resolved(void **state)
 		next = plan_markers(&passes.plan, passes.diff.markers, 0, 0);
 		check_row_int(row->name, next.markers[1].synced, SYNCED);
 		check_row_int(row->name, next.markers[1].nonce, row->nonce);
+		free_passes(&passes);
+	}
+}
+
+/* The first copy was down when the second joined, at the version NONCE. */
+static void
+test_earlier_update_does_not_replace_what_a_copy_has_brought(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		size_t conflicts;
+	} rows[] = {
+	    {"its own record",
+		{{CURRENT, "a40", "a2"}, {UNRESOLVED, "", "a1"},
+		    {CURRENT, "", ""}},
+		1},
+	    {"a later update",
+		{{CURRENT, "a50", "a2"}, {UNRESOLVED, "", "a1"},
+		    {CURRENT, "", ""}},
+		0},
+	    {"a record from the fill",
+		{{CURRENT, "a40", "a2"}, {UNRESOLVED, "", "a1"},
+		    {CURRENT, "", "a1"}},
+		0},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes passes = {.source = SOURCE};
+
+		plan_pass(&passes, row->copies);
+		check_row_int(row->name, passes.plan.findings[1].conflicts,
+		    row->conflicts);
 		free_passes(&passes);
 	}
 }
@@ -586,6 +629,8 @@ main(void)
 	    cmocka_unit_test(
 		test_own_records_get_no_version_before_the_right_is_gone),
 	    cmocka_unit_test(test_nonce_stays_until_the_conflicts_are_resolved),
+	    cmocka_unit_test(
+		test_earlier_update_does_not_replace_what_a_copy_has_brought),
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version_of_an_edit),

@@ -72,13 +72,15 @@ test_markers(void **state)
 		target_set written;
 		bool is_due; /* the markers are old enough to advance */
 		bool may_purge;
+		uint64_t nonces[COPIES]; /* in the written markers */
 	} rows[] = {
 	    {"equal", {{CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
 		.may_purge = true},
 	    {"a target down", {{CURRENT, "", ""}, DOWN}, .written = 0},
 	    {"due", {{CURRENT, "", ""}, {CURRENT, "", ""}}, 3, .is_due = true},
 	    {"due, a conflict", {{CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 3,
-		.is_due = true},
+		.is_due = true,
+		.nonces = {MARKER_NONCE_CONFLICT, MARKER_NONCE_CONFLICT}},
 	    {"due, a nonce is left", {{CURRENT, "", ""}, {UNRESOLVED, "", ""}},
 		3, .is_due = true},
 	    {"due, a target down", {{CURRENT, "", ""}, DOWN}, .is_due = true},
@@ -98,9 +100,10 @@ test_markers(void **state)
 	    {"filled but for a refused RRset",
 		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 2},
 	    {"own records, and a version to write",
-		{{CURRENT, "a25", "a2"}, {FILLING, "", "a1"}}, .written = 0},
+		{{CURRENT, "a25", "a2"}, {FILLING, "", "a1"}}, .written = 1,
+		.nonces = {MARKER_NONCE_CONFLICT}},
 	    {"own records", {{CURRENT, "", "a2"}, {FILLING, "", "a1"}},
-		.written = 2},
+		.written = 3, .nonces = {MARKER_NONCE_CONFLICT, NONCE}},
 	};
 	const struct row *row;
 	size_t t;
@@ -121,11 +124,25 @@ test_markers(void **state)
 		next = plan_markers(&p.plan, p.diff.markers, start_ms, 0);
 		check_row_int(row->name, next.targets, row->written);
 		check_row_int(row->name, next.may_purge, row->may_purge);
-		TARGETS_FOREACH (t, next.targets)
+		TARGETS_FOREACH (t, next.targets) {
+			expected.nonce = row->nonces[t];
 			check_row(row->name,
 			    marker_equal(&next.markers[t], &expected));
+		}
 		free_passes(&p);
 	}
+}
+
+static void
+test_outdated_copy_with_a_conflict_joins_without_versions(void **state)
+{
+	const struct plan plan = {.copies.top = CURRENT};
+	struct marker own = RESTORED;
+
+	(void)state;
+	assert_int_equal(plan_join(&plan, &own, NONCE).synced, own.synced);
+	own.nonce = MARKER_NONCE_CONFLICT;
+	assert_int_equal(plan_join(&plan, &own, NONCE).synced, VERSION_NONE);
 }
 
 /* The second target refuses its repair. */
@@ -295,6 +312,8 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_classification),
 	    cmocka_unit_test(test_markers),
+	    cmocka_unit_test(
+		test_outdated_copy_with_a_conflict_joins_without_versions),
 	    cmocka_unit_test(test_versions_of_refused_rrsets),
 	    cmocka_unit_test(test_results),
 	    cmocka_unit_test(test_conflicts_are_counted),
