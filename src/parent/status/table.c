@@ -208,6 +208,23 @@ describes_conflict(const struct metrics_zone *synced)
 	       synced->reason[0] != '\0';
 }
 
+/* Returns what the command in a conflict's reason requires of this target, or
+ * "". "ddns-muxctl sync" reads all targets, even disabled ones. */
+static const char *
+precondition_text(const struct supervisor *supervisor,
+    const struct metrics_zone *synced, char text[HEALTH_TEXT_MAX])
+{
+	if (supervisor->health.targets[synced->target].state < TARGET_DOWN)
+		return "";
+	snprintf(text, HEALTH_TEXT_MAX,
+	    "this server must be running to resolve the conflict; if it is "
+	    "lost, first remove it from targets, %sand reload",
+	    is_edit_source(supervisor->current, synced)
+		? "name another server in sync_edits_from, "
+		: "");
+	return text;
+}
+
 /* Prints the reasons of the zone whose entries begin at first. A conflict has
  * several sides, but is printed once. Returns the first entry of the next
  * zone. */
@@ -219,10 +236,12 @@ print_zone_reasons(FILE *out, const struct supervisor *supervisor,
 	const struct generation *generation = supervisor->current;
 	const struct metrics_zone *end = generation->zones + generation->nzones;
 	const struct conf_target *targets = generation->conf->targets;
-	const struct metrics_zone *synced, *conflict = NULL;
+	const struct metrics_zone *synced, *next = first, *conflict = NULL;
+	char buf[HEALTH_TEXT_MAX];
 
-	for (synced = first; synced < end && synced->name == first->name;
-	     synced++) {
+	while (next < end && next->name == first->name)
+		next++;
+	for (synced = first; synced < next; synced++) {
 		if (!describes_conflict(synced))
 			print_reason(out, targets[synced->target].name,
 			    synced->name,
@@ -230,10 +249,13 @@ print_zone_reasons(FILE *out, const struct supervisor *supervisor,
 		else if (conflict == NULL || is_edit_source(generation, synced))
 			conflict = synced;
 	}
-	if (conflict != NULL)
-		print_reason(
-		    out, "conflict", conflict->name, conflict->reason, print);
-	return synced;
+	if (conflict == NULL)
+		return next;
+	print_reason(out, "conflict", conflict->name, conflict->reason, print);
+	for (synced = first; synced < next; synced++)
+		print_reason(out, targets[synced->target].name, synced->name,
+		    precondition_text(supervisor, synced, buf), print);
+	return next;
 }
 
 /* Returns what is wrong with a target, unless a zone's reason says so, or

@@ -53,6 +53,31 @@ def test_server_that_joins_while_the_source_is_down_keeps_its_records(rig):
     resolve_as_advised(rig, daemon, source, production)
 
 
+@pytest.mark.parametrize("is_lost", [False, True])
+def test_advice_for_a_conflict_while_the_source_is_down(rig, is_lost):
+    rig.control = rig.launch("bind", "control", PRODUCTION)
+    daemon, source, other = rig.quick_start("pdns", "bind", records="")
+    daemon.links[source].cut("refused")
+    daemon.ctl("disable", source.name)
+    production = rig.add("pdns", PRODUCTION)
+    daemon.reload()
+    daemon.wait_reason(production, "ddns-muxctl sync")
+    assert (f"{source.name}, zone {FORWARD}: this server must be running to "
+            "resolve the conflict; if it is lost, first remove it from "
+            "targets, name another server in sync_edits_from, and reload"
+            ) in " ".join(daemon.ctl("status", status=None).split())
+    if is_lost:
+        rig.servers.remove(source)
+        daemon.reload(sync_edits_from=other.name)
+    else:
+        daemon.links[source].is_cut = False
+        daemon.ctl("enable", source.name)
+    daemon.wait_state(production, "conflict")
+    assert "must be running" not in daemon.ctl("status", status=None)
+    daemon.sync_from(production)
+    rig.verify(daemon)
+
+
 def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(rig):
     """The holder has a lease of a name that is static on the new server."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
