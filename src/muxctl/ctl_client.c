@@ -46,6 +46,17 @@ ctl_client_fail(const char *subject, const char *reason)
 	return EXIT_CTL_ERROR;
 }
 
+bool
+ctl_client_is_stopped(const char *path)
+{
+	int fd = sock_connect_unix(path, SOCK_STREAM);
+
+	if (fd == -1)
+		return errno == ENOENT || errno == ECONNREFUSED;
+	close(fd);
+	return false;
+}
+
 int
 ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {

@@ -17,6 +17,9 @@
 void ctl_client_use_json(void);
 /* Prints "subject: reason" to standard error, and returns EXIT_CTL_ERROR. */
 int ctl_client_fail(const char *subject, const char *reason);
+/* Returns whether no daemon listens on the control socket at path. Returns
+ * false if that is unknown, as when permission is denied. */
+bool ctl_client_is_stopped(const char *path);
 /*
  * Sends a request to the control socket at path (lib/net/control_proto.h), and
  * prints the response. Returns the exit status that the daemon has sent.

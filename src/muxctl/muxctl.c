@@ -17,6 +17,7 @@
 #include "lib/os/detach.h"
 #include "lib/os/privs.h"
 #include "muxctl/cmd_compare.h"
+#include "muxctl/cmd_disable.h"
 #include "muxctl/cmd_export.h"
 #include "muxctl/cmd_genkey.h"
 #include "muxctl/cmd_init.h"
@@ -187,6 +188,39 @@ run_request(const struct invocation *invocation)
 	return status;
 }
 
+/* Handles both "disable" and "enable". */
+static int
+run_disable(const struct invocation *invocation)
+{
+	bool has_socket = (invocation->options & OPT_SOCKET) != 0;
+	bool has_file = (invocation->options & OPT_FILE) != 0;
+	struct conf *conf;
+	int status;
+
+	if (has_socket ||
+	    (!has_file && !ctl_client_is_stopped(invocation->socket)))
+		return run_request(invocation);
+	conf = load_conf(invocation);
+	if (conf == NULL)
+		return EXIT_CTL_ERROR;
+	/*
+	 * A site starts ddns-mux while its second server is still a secondary.
+	 * Unless that server is disabled before the start, the daemon tries to
+	 * update it, and warns of the refusal.
+	 * Test: test_bind_site_keeps_working.
+	 */
+	if (conf->control_socket[0] == '\0')
+		status = ctl_client_fail(
+		    invocation->file, "control_socket is turned off");
+	else if (ctl_client_is_stopped(conf->control_socket))
+		status = cmd_disable_store(conf, invocation->operands[0],
+		    strcmp(invocation->command, "disable") == 0);
+	else
+		status = send_request(invocation, conf->control_socket);
+	conf_free(conf);
+	return status;
+}
+
 /* Commands that run here */
 
 /* Runs a command that connects to the targets itself. */
@@ -337,10 +371,10 @@ static const struct command {
 	OPT_JSON, 0, 2, run_probe},
     {"disable", "stop forwarding to a target",
 	"[-f file | -s socket] disable target", "disable pdns-2", OPT_SOCKET, 1,
-	1, run_request},
+	1, run_disable},
     {"enable", "resume forwarding to a target",
 	"[-f file | -s socket] enable target", "enable pdns-2", OPT_SOCKET, 1,
-	1, run_request},
+	1, run_disable},
     {"log-level", "set the log level: error, warning, notice, info, debug",
 	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
 	1, 1, run_request},

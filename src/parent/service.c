@@ -19,7 +19,7 @@
 #include "lib/os/signals.h"
 #include "parent/command.h"
 #include "parent/status/status_page.h"
-#include "parent/supervisor/disabled.h"
+#include "lib/os/disabled.h"
 #include "parent/supervisor/parent_stats.h"
 #include "parent/supervisor/supervisor.h"
 

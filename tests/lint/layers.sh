@@ -44,7 +44,7 @@ allow worker/proxy 'worker/(frontend|pass)' "$below"
 allow worker 'worker/[a-z]+' lib/os "$below"
 allow parent/metrics "$below"
 allow parent/supervisor parent/metrics 'worker(/[a-z]+)?' lib/os "$below"
-allow parent/status 'parent/(supervisor|metrics)' "$below"
+allow parent/status 'parent/(supervisor|metrics)' lib/os "$below"
 allow parent 'parent/[a-z]+' 'worker(/[a-z]+)?' lib/os "$below"
 
 for dir in $(cd "$src" && find . -name '*.[ch]' | sed 's,/[^/]*$,,' | sort -u)

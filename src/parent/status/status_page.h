@@ -2,13 +2,13 @@
 /*
  * Writes status_page (ddns-mux.conf(5)) as one self-contained HTML file.
  * Ownership: the parent. Threads: one.
- * Errors: see parent/supervisor/out_file.h.
+ * Errors: see lib/os/out_file.h.
  */
 #ifndef PARENT_STATUS_STATUS_PAGE_H
 #define PARENT_STATUS_STATUS_PAGE_H
 
 #include "parent/status/status.h"
-#include "parent/supervisor/out_file.h"
+#include "lib/os/out_file.h"
 
 /* The state of the page between writes. */
 struct status_page {

@@ -15,7 +15,7 @@
 #include "lib/os/detach.h"
 #include "lib/os/sandbox.h"
 #include "lib/os/sd_notify.h"
-#include "parent/supervisor/disabled.h"
+#include "lib/os/disabled.h"
 #include "parent/supervisor/parent_stats.h"
 
 static void

@@ -11,7 +11,7 @@
 #include "lib/base/sbuf.h"
 #include "parent/supervisor/generation.h"
 #include "parent/supervisor/health.h"
-#include "parent/supervisor/out_file.h"
+#include "lib/os/out_file.h"
 
 #define SUPERVISOR_PFDS_MAX \
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)

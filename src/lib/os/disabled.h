@@ -2,10 +2,10 @@
 /*
  * Keeps the set of disabled targets across restarts, in the file "disabled" in
  * state_dir, which has one target name per line.
- * Threads: the parent's only thread.
+ * Threads: one.
  */
-#ifndef PARENT_SUPERVISOR_DISABLED_H
-#define PARENT_SUPERVISOR_DISABLED_H
+#ifndef LIB_OS_DISABLED_H
+#define LIB_OS_DISABLED_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "parent/supervisor/disabled.h"
+#include "lib/os/disabled.h"
 
 #include <sys/file.h>
 
@@ -10,7 +10,7 @@
 #include <unistd.h>
 
 #include "lib/base/log.h"
-#include "parent/supervisor/out_file.h"
+#include "lib/os/out_file.h"
 
 /* Returns false if there is no state_dir. */
 static bool

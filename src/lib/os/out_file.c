@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "parent/supervisor/out_file.h"
+#include "lib/os/out_file.h"
 
 #include <sys/stat.h>
 

@@ -1,11 +1,11 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Replaces a file atomically, using rename(2).
- * Ownership: the parent. Threads: one.
+ * Threads: one.
  * Errors: the previous file is kept; a repeated error is logged only once.
  */
-#ifndef PARENT_SUPERVISOR_OUT_FILE_H
-#define PARENT_SUPERVISOR_OUT_FILE_H
+#ifndef LIB_OS_OUT_FILE_H
+#define LIB_OS_OUT_FILE_H
 
 #include <stdbool.h>
 #include <stdint.h>

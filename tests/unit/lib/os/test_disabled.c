@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /* Loading the list of disabled targets. */
-#include "parent/supervisor/disabled.h"
+#include "lib/os/disabled.h"
 
 #include <sys/stat.h>
 
