@@ -2,6 +2,8 @@
 #include "muxctl/init_format.h"
 
 #define LISTEN_ADDRESS "127.0.0.1:5320"
+/* The types in the updates of kea-dhcp-ddns (RFC 4703 5). */
+#define KEA_TYPES "\"A\", \"AAAA\", \"PTR\", \"DHCID\", \"ANY\""
 #define FIXED_TEXT_MAX 32768 /* bytes of a configuration without its zones */
 #define ZONE_LISTS 2 /* sync_zones, and the zones of the key */
 
@@ -48,8 +50,9 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 	    "server are\n"
 	    "# copied to the others. Direct edits of the others are undone.\n"
 	    "sync_edits_from = \"%s\";\n"
-	    "\n# Kea's key, the zones that it may update, and from which "
-	    "address.\n"
+	    "\n# Kea's key, what it may update, and from which address. "
+	    "The type ANY\n"
+	    "# lets Kea delete the name of a lease.\n"
 	    "incoming_tsig = {\n"
 	    "    name = \"%s.\"; key_file = \"" INIT_CLIENT_KEY ".key\";\n",
 	    targets[0].name, client->key);
@@ -58,7 +61,8 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 		sbuf_addf(out, "    algorithm = \"%s\";\n", client->algorithm);
 	sbuf_add(out, "    zones = ");
 	add_zones(out, zones);
-	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
+	sbuf_add(out, "    types = [ " KEA_TYPES " ];\n"
+		      "    sources = \"127.0.0.1\"; };\n"
 		      "\n# The name servers, each with its own key.\n"
 		      "targets = (\n");
 	for (i = 0; i < ntargets; i++) {

@@ -131,7 +131,8 @@ enum cause_flag {
 	    "name); run \"ddns-muxctl compare\"") \
 	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, 0, \
 	    "REFUSED (more than nine recently changed types at one " \
-	    "name); add \"ANY\" to the key's \"types\"") \
+	    "name); add \"ANY\" to the key's \"types\", and for the apex " \
+	    "also \"default\"") \
 	X(SYNC_TOO_LARGE, "sync_too_large", UPDATE_ERRORS, 0, \
 	    "REFUSED (the update and its bookkeeping records exceed " \
 	    "65535 bytes); send fewer names per update") \

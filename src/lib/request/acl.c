@@ -46,6 +46,14 @@ acl_allows_type(
 {
 	const struct type_set *set = &req->client->types;
 
+	/*
+	 * Kea's key lists ANY, to delete the names of leases. That must not let
+	 * it delete the zone's MX and TXT records, which are not of its types.
+	 * Test: test_key_of_init_cannot_add_other_types_or_empty_the_apex.
+	 */
+	if (type == TYPE_ANY && name_eq(owner, &req->msg.zone) &&
+	    !has_type(set->types, set->count, CONF_TYPES_DEFAULT))
+		return false;
 	if (has_type(set->types, set->count, type))
 		return true;
 	/* A delegation takes over all names below it (RFC 1034 4.2.1). */

@@ -202,9 +202,9 @@ def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
 
         # A name that is not missing keeps its other records.
         site.kea.run(
-            "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
+            "printf '%s\\n' 'server 192.0.2.1' 'zone example.org' "
             "'update add laptop.example.org 60 TXT kept' send | "
-            "nsupdate -k /etc/ddns-mux/kea-ddns-key.key")
+            "nsupdate -k /etc/ddns-mux/ddns-mux-pdns-1.key")
         compare(site)
         site.mark()
         site.command(resend.commands[-1], resend.section)

@@ -189,7 +189,7 @@ def test_mass_deletion_is_reverted(empty_site):
     def send(server, key, verb):
         site.kea.run(
             f"(echo server {server}; echo zone example.org; seq -f 'update "
-            f"{verb} many%g.example.org 60 TXT many' 20; echo send) | "
+            f"{verb} many%g.example.org 60 AAAA ::1' 20; echo send) | "
             f"nsupdate -v -k /etc/ddns-mux/{key}.key")
     send("127.0.0.1 5320", "kea-ddns-key", "add")
     compare(site)
@@ -220,6 +220,13 @@ def deploy_zone_files(site):
     old = kept + "moved A 198.51.100.32\ngone TXT bye\n"
     new = kept + "moved A 198.51.100.33\nnew TXT hello\n"
     load, send = guide.section("MAINTENANCE 2.4")
+    site.kea.run("ddns-muxctl genkey admin | install -m 640 -g _ddns-mux "
+                 "/dev/stdin /etc/ddns-mux/admin.key")
+    site.edit(MUX_CONF, lambda text: re.sub(
+        r"(?s)incoming_tsig = (\{.*?\});",
+        r'incoming_tsig = (\1, { name = "admin."; key_file = "admin.key"; '
+        'zones = "example.org"; sources = "127.0.0.1"; });', text))
+    site.kea.run("ddns-muxctl reload")
     lease = add(site, "undisturbed")
     for previous, text in ((EMPTY_ZONE, old), (old, new)):
         site.host("pdns-1").write("/root/example.com.zone", text.replace(

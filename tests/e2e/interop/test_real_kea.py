@@ -5,6 +5,7 @@ servers through ddns-mux."""
 import base64
 import concurrent.futures
 import contextlib
+import json
 import os
 import pathlib
 import re
@@ -19,8 +20,8 @@ import mux
 import needs
 from relay import Link
 from servers import (FORWARD, HOST, REVERSE4, ZONES, KeaD2, Knot, PowerDNS,
-                     dhcid, free_port, name_change, random_key, wait_until,
-                     without_metadata, zone_at_start)
+                     dhcid, free_port, name_change, random_key, send_update,
+                     wait_until, without_metadata, zone_at_start)
 from shim import fixture_library, fixture_shim
 
 assert fixture_library and fixture_shim
@@ -234,6 +235,48 @@ def test_burst_of_leases_is_applied(site, transport):
     print(f"{BURST} leases in {time.monotonic() - started:.2f} s")
     assert set(map(tuple, results.values())) == {("ADD_SUCCEEDED",)}
     s.wait_for_records(set().union(*(lease(*one) for one in leases)))
+
+
+# The rights that "ddns-muxctl init" gives to Kea's key
+
+# Older versions of Kea have only the first two, and select them with a boolean.
+CONFLICT_MODES = ("check-with-dhcid", "no-check-with-dhcid",
+                  "check-exists-with-dhcid", "no-check-without-dhcid")
+
+
+@pytest.fixture
+def init_site(site):
+    """A unit test compares this file with the output of init."""
+    file = pathlib.Path(__file__).parents[2] / "unit/muxctl/expected/init"
+    types = re.search(r"types = (.*);", file.read_text())
+    s = site(incoming={"types": json.loads(types[1])},
+             sync_zones=list(ZONES), control_socket=True)
+    s.mux.ctl("wait")
+    return s
+
+
+def test_key_of_init_suffices_in_each_conflict_mode(init_site):
+    s = init_site
+
+    def exchange(mode, kind, one):
+        start = s.d2.log_end()
+        s.d2.send({**name_change(kind, *one), "conflict-resolution-mode": mode,
+                   "use-conflict-resolution": mode.startswith("check")})
+        results = wait_until(lambda: s.d2.results(start), 60, "a result")
+        assert [*results.values()] == [[f"{kind.upper()}_SUCCEEDED"]], mode
+
+    for mode in CONFLICT_MODES:
+        for kind in ("add", "add", "remove"):  # the second one replaces
+            for one in (LAPTOP, LAPTOP_V6):
+                exchange(mode, kind, one)
+        s.wait_for_records(set())
+
+
+def test_key_of_init_cannot_add_other_types_or_empty_the_apex(init_site):
+    for line in ("delete @", "delete @ MX", "add a 60 MX 10 b", "add a 60 NS b",
+                 "add a 60 TXT b", "add a 60 CNAME b"):
+        assert send_update(init_site.mux.tcp[1], KEA_KEY, [line],
+                           FORWARD) == "REFUSED", line
 
 
 # A target is down: clients are unaffected, and it is repaired afterwards
