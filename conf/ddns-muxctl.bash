@@ -45,7 +45,7 @@ _ddns_muxctl()
 	'')
 		words='status wait stats probe disable enable
 		    log-level reload ping verify lookup compare sync genkey
-		    init export
+		    init export unmark
 		    -f -s -V --json --prometheus'
 		;;
 	compare)
@@ -88,6 +88,7 @@ _ddns_muxctl()
 		((COMP_CWORD == i + 2)) &&
 		    words='hmac-sha256 hmac-sha384 hmac-sha512 hmac-sha224'
 		;;
+	unmark) words=--yes ;;
 	lookup) words=--json ;;
 	status) words='--json -v' ;;
 	stats) words='--json --prometheus' ;;

@@ -196,7 +196,6 @@ confirm(const struct run *run)
 {
 	const struct conf_target *targets = run->session->conf->targets;
 	const struct diff_record *record;
-	char line[80];
 	struct rr rr;
 	size_t i, t;
 
@@ -216,17 +215,8 @@ confirm(const struct run *run)
 	printf("; names to change: %zu; %s has %zu\n", run->plan.nnames,
 	    targets[run->plan.source].name, run->diff.nnames[run->plan.source]);
 	warn_of_source(run);
-	if (fflush(stdout) != 0 || run->options->is_dry_run)
-		return false;
-	if (run->options->is_confirmed)
-		return true;
-	if (!isatty(STDIN_FILENO)) {
-		(void)ctl_client_fail("nothing changed", "confirm with --yes");
-		return false;
-	}
-	fputs("Apply these changes? [y/N] ", stderr);
-	return fgets(line, sizeof(line), stdin) != NULL &&
-	       (line[0] == 'y' || line[0] == 'Y');
+	return !run->options->is_dry_run &&
+	       ctl_client_confirm(run->options->is_confirmed);
 }
 
 /* Prints the result of a dry run as JSON, and returns status. */

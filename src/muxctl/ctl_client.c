@@ -57,6 +57,24 @@ ctl_client_is_stopped(const char *path)
 	return false;
 }
 
+bool
+ctl_client_confirm(bool is_confirmed)
+{
+	char line[TEXT_MAX];
+
+	if (fflush(stdout) != 0)
+		return false;
+	if (is_confirmed)
+		return true;
+	if (!isatty(STDIN_FILENO)) {
+		(void)ctl_client_fail("nothing changed", "confirm with --yes");
+		return false;
+	}
+	fputs("Apply these changes? [y/N] ", stderr);
+	return fgets(line, sizeof(line), stdin) != NULL &&
+	       (line[0] == 'y' || line[0] == 'Y');
+}
+
 int
 ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {

@@ -21,6 +21,12 @@ int ctl_client_fail(const char *subject, const char *reason);
  * false if that is unknown, as when permission is denied. */
 bool ctl_client_is_stopped(const char *path);
 /*
+ * Returns whether to apply the changes that have been printed. Asks the
+ * operator unless is_confirmed. Returns false if standard output cannot be
+ * written, or after printing an error if there is no terminal to ask on.
+ */
+bool ctl_client_confirm(bool is_confirmed);
+/*
  * Sends a request to the control socket at path (lib/net/control_proto.h), and
  * prints the response. Returns the exit status that the daemon has sent.
  * Returns EXIT_CTL_ERROR, after printing an error, if the connection fails, the

@@ -24,6 +24,7 @@
 #include "muxctl/cmd_lookup.h"
 #include "muxctl/cmd_probe.h"
 #include "muxctl/cmd_sync.h"
+#include "muxctl/cmd_unmark.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/sync_audit.h"
@@ -316,6 +317,19 @@ run_sync(const struct invocation *invocation)
 }
 
 static int
+unmark_in_session(struct session *session, const struct invocation *invocation)
+{
+	return cmd_unmark_run(session, invocation->operands[0],
+	    (invocation->options & OPT_YES) != 0);
+}
+
+static int
+run_unmark(const struct invocation *invocation)
+{
+	return run_in_session(invocation, unmark_in_session);
+}
+
+static int
 run_genkey(const struct invocation *invocation)
 {
 	return cmd_genkey_print(
@@ -401,6 +415,9 @@ static const struct command {
 	"[-f file] sync zone --from target\n"
 	"                   [--name name] [--dry-run [--json] | --yes]",
 	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
+    {"unmark", "delete the bookkeeping records from the targets",
+	"[-f file] unmark [zone] [--yes]", "unmark example.org", OPT_YES, 0, 1,
+	run_unmark},
     {"init", "write a first configuration, with new keys",
 	"[-f file] init --zone zone ...\n"
 	"                   [--key-file [algorithm:name:]file] target=address "
@@ -430,7 +447,7 @@ static const struct {
     {OPT_FROM, "--from target", "sync: copy from this target"},
     {OPT_NAME, "--name name", "sync: change only this fully qualified name"},
     {OPT_DRY_RUN, "--dry-run", "sync: print the changes without applying them"},
-    {OPT_YES, "--yes", "sync: do not ask for confirmation"},
+    {OPT_YES, "--yes", "sync, unmark: do not ask for confirmation"},
     {OPT_ZONE, "--zone zone", "init, export: a zone; repeat it for each"},
     {OPT_KEY_FILE, "--key-file file", "init: use the key that Kea already has"},
     {OPT_SECRET_FILE, "--secret-file file",

@@ -196,3 +196,13 @@ xfr_in_next_canonical(struct xfr_in *transfer, struct record *record)
 	*record = (struct record){transfer->record, writer.pos, rr.rdata};
 	return wr_ok(&writer) || fail_record(transfer, &rr, "malformed record");
 }
+
+void
+xfr_in_read_record(const struct record *record, struct rr *rr)
+{
+	rd_init(&rr->rdata, record->data, record->len);
+	name_read(&rr->rdata, &rr->owner);
+	rr->type = rd_u16(&rr->rdata);
+	rr->class = CLASS_IN;
+	rr->ttl = rd_u32(&rr->rdata);
+}

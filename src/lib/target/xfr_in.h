@@ -97,5 +97,7 @@ bool xfr_in_next_rr(struct xfr_in *transfer, struct rr *rr);
  * and transfer->error, if xfr_in_next_rr() fails or the RDATA is malformed.
  */
 bool xfr_in_next_canonical(struct xfr_in *transfer, struct record *record);
+/* Parses a record in canonical form. rr->rdata points into record->data. */
+void xfr_in_read_record(const struct record *record, struct rr *rr);
 
 #endif

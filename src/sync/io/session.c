@@ -474,10 +474,11 @@ is_transferring(const struct session_conn *conn)
 	       conn->xfr.state == XFR_STARTED;
 }
 
-/* Adds the messages received so far to diff. Returns whether more are
+/* Passes on the records received so far. Returns whether more are
  * expected. */
 static bool
-read_transfer(struct session *session, size_t target, struct diff *diff)
+read_transfer(struct session *session, size_t target,
+    session_record_fn *receive, void *arg)
 {
 	struct session_conn *conn = &session->conns[target];
 	uint64_t now_s = wall_s();
@@ -490,10 +491,9 @@ read_transfer(struct session *session, size_t target, struct diff *diff)
 	       xfr_in_handle_response(&conn->xfr, msg, len, now_s)) {
 		conn->received += len;
 		while (xfr_in_next_canonical(&conn->xfr, &record)) {
-			if (diff_add(diff, target, &record))
-				continue;
-			fail_comparison(session, target, diff);
-			return false;
+			receive(session, target, &record, arg);
+			if (!targets_contain(session->targets, target))
+				return false;
 		}
 	}
 	if (conn->xfr.state == XFR_FAILED)
@@ -530,20 +530,13 @@ yield_if_overdue(struct session *session, target_set running, uint64_t start_us)
 }
 
 void
-session_transfer(struct session *session, struct diff *diff)
+session_read_zone(
+    struct session *session, session_record_fn *receive, void *arg)
 {
 	uint64_t start_us = mono_us();
 	target_set running = session->targets;
 	size_t t;
 
-	diff->zone = session->zone;
-	/*
-	 * Digests are comparable only under one key. With a new key, every name
-	 * would seem to have changed since the baseline or the first transfer.
-	 * Test: test_key_of_a_baseline_is_kept.
-	 */
-	if (!diff->is_second && diff->baseline == NULL)
-		arc4random_buf(diff->key, sizeof(diff->key));
 	TARGETS_FOREACH (t, running)
 		send_request(session, t,
 		    xfr_in_start(&session->conns[t].xfr, session->zone,
@@ -555,7 +548,7 @@ session_transfer(struct session *session, struct diff *diff)
 		poll_targets(
 		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
 		TARGETS_FOREACH (t, running & session->targets) {
-			if (!read_transfer(session, t, diff))
+			if (!read_transfer(session, t, receive, arg))
 				targets_remove(&running, t);
 		}
 		/*
@@ -574,6 +567,30 @@ session_transfer(struct session *session, struct diff *diff)
 	 * Test: test_overdue_transfer_is_abandoned_without_an_error.
 	 */
 	session_disconnect(session);
+}
+
+static void
+add_to_diff(struct session *session, size_t target, const struct record *record,
+    void *diff)
+{
+	if (!diff_add(diff, target, record))
+		fail_comparison(session, target, diff);
+}
+
+void
+session_transfer(struct session *session, struct diff *diff)
+{
+	size_t t;
+
+	diff->zone = session->zone;
+	/*
+	 * Digests are comparable only under one key. With a new key, every name
+	 * would seem to have changed since the baseline or the first transfer.
+	 * Test: test_key_of_a_baseline_is_kept.
+	 */
+	if (!diff->is_second && diff->baseline == NULL)
+		arc4random_buf(diff->key, sizeof(diff->key));
+	session_read_zone(session, add_to_diff, diff);
 	if (diff->is_second) {
 		diff_end_second(diff, session->targets);
 	} else if (!diff_end_first(diff, session->targets)) {

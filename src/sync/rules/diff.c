@@ -255,10 +255,7 @@ diff_add(struct diff *diff, size_t target, const struct record *record)
 	bool is_metadata;
 	struct rr rr;
 
-	rd_init(&rr.rdata, record->data, record->len);
-	name_read(&rr.rdata, &rr.owner);
-	rr.type = rd_u16(&rr.rdata);
-	rr.ttl = rd_u32(&rr.rdata);
+	xfr_in_read_record(record, &rr);
 	/*
 	 * Each server may list other name servers at the apex, and an UPDATE
 	 * cannot delete that RRset (RFC 2136 3.4.2.3), as a repair would. It

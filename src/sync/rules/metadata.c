@@ -214,6 +214,19 @@ metadata_add_marker(struct builder *builder, enum msg_section section,
 		    encode_marker(marker, rdata));
 }
 
+void
+metadata_add_marker_deletion(struct builder *builder, const struct name *zone,
+    const struct marker *marker)
+{
+	struct rr rr = {.owner = metadata_owner(zone, NULL),
+	    .type = TYPE_TXT,
+	    .class = CLASS_NONE};
+	uint8_t rdata[MARKER_SIZE];
+
+	rd_init(&rr.rdata, rdata, encode_marker(marker, rdata));
+	builder_add(builder, MSG_UPDATE, &rr);
+}
+
 /* Returns a name beside the stamps that never has records. */
 static struct name
 probe_owner(const struct name *zone)

@@ -56,6 +56,10 @@ void metadata_add_stamp(struct builder *builder, enum msg_section section,
  */
 void metadata_add_marker(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct marker *marker);
+/* Adds to an UPDATE the deletion of exactly this marker (RFC 2136 2.5.4). Other
+ * TXT records of its name remain. */
+void metadata_add_marker_deletion(struct builder *builder,
+    const struct name *zone, const struct marker *marker);
 /* Adds updates that change nothing, but that a target refuses unless it lets
  * our key write markers and stamps. */
 void metadata_add_permission_check(
