@@ -55,7 +55,7 @@ _ddns_muxctl()
 	sync)
 		words='--from --name --dry-run --json --yes'
 		((COMP_CWORD == i + 1)) &&
-		    words=$(_ddns_muxctl_zones "${socket[@]}")
+		    words="$(_ddns_muxctl_zones "${socket[@]}") --from"
 		;;
 	disable | enable)
 		((COMP_CWORD == i + 1)) &&

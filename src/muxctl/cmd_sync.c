@@ -303,8 +303,8 @@ parse_name(struct run *run, const struct conf *conf)
 	return metadata_hash(&name, &run->hash);
 }
 
-int
-cmd_sync_run(struct session *session, const char *zone,
+static int
+sync_zone(struct session *session, const struct name *zone,
     const struct cmd_sync_options *options, bool is_json)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
@@ -312,14 +312,12 @@ cmd_sync_run(struct session *session, const char *zone,
 	    conf_find_target(session->conf, options->source);
 	struct run run = {.options = options,
 	    .session = session,
+	    .zone = *zone,
 	    .is_json = is_json,
 	    .plan.start_version = VERSION_OF_MS(wall_ms())};
 	int status = COMPARE_AGAIN;
 	size_t i;
 
-	if (!name_from_text(zone, &run.zone))
-		return ctl_client_fail(zone, "invalid zone name");
-	name_lower(&run.zone);
 	if (source == NULL || !zone_set_covers(&source->zones, &run.zone))
 		return ctl_client_fail(
 		    options->source, "no such target for this zone");
@@ -345,4 +343,46 @@ cmd_sync_run(struct session *session, const char *zone,
 	TARGETS_FOREACH (i, run.plan.targets)
 		differences_warn(session, i, session->errors[i]);
 	return status;
+}
+
+/* Copies each synced zone that the source has. Returns the worst status. */
+static int
+sync_all_zones(struct session *session, const struct cmd_sync_options *options)
+{
+	const struct conf_target *source =
+	    conf_find_target(session->conf, options->source);
+	const struct zone_set *zones = &session->conf->sync_zones;
+	int status, worst = ZONE_EQUAL;
+	char text[NAME_TEXT_MAX];
+	bool has_zone = false;
+	size_t i;
+
+	if (source == NULL)
+		return ctl_client_fail(options->source, "no such target");
+	for (i = 0; i < zones->count; i++) {
+		if (!zone_set_covers(&source->zones, &zones->names[i]))
+			continue;
+		has_zone = true;
+		printf("; zone %s\n", name_text(&zones->names[i], text));
+		status = sync_zone(session, &zones->names[i], options, false);
+		worst = status > worst ? status : worst;
+	}
+	if (!has_zone)
+		return ctl_client_fail(
+		    options->source, "it has no synced zone; name a zone");
+	return worst;
+}
+
+int
+cmd_sync_run(struct session *session, const char *zone,
+    const struct cmd_sync_options *options, bool is_json)
+{
+	struct name named;
+
+	if (zone == NULL)
+		return sync_all_zones(session, options);
+	if (!name_from_text(zone, &named))
+		return ctl_client_fail(zone, "invalid zone name");
+	name_lower(&named);
+	return sync_zone(session, &named, options, is_json);
 }

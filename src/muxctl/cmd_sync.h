@@ -26,6 +26,9 @@ struct cmd_sync_options {
  * Runs "ddns-muxctl sync" (ddns-muxctl(8)). is_json requires a dry run. Returns
  * the exit status: an enum differences_status, or EXIT_CTL_ERROR after printing
  * an error if the zone, the source or the name cannot be used.
+ *
+ * If zone is NULL, copies all synced zones of the source, and returns the worst
+ * status. Neither is_json nor options->name may then be set.
  */
 int cmd_sync_run(struct session *session, const char *zone,
     const struct cmd_sync_options *options, bool is_json);

@@ -313,6 +313,10 @@ run_sync(const struct invocation *invocation)
 		return usage_error(invocation, "--dry-run excludes --yes");
 	if (is_json(invocation) && !invocation->sync.is_dry_run)
 		return usage_error(invocation, "--json requires --dry-run");
+	if (invocation->noperands == 0 &&
+	    (invocation->options & (OPT_JSON | OPT_NAME)) != 0)
+		return usage_error(
+		    invocation, "--json and --name require a zone");
 	return run_in_session(invocation, sync_in_session);
 }
 
@@ -412,9 +416,9 @@ static const struct command {
 	"[-f file] [--json] compare [zone] [target ...]", "compare example.org",
 	OPT_JSON, 0, OPERANDS_ANY, run_compare},
     {"sync", "copy a zone from one target to the others",
-	"[-f file] sync zone --from target\n"
+	"[-f file] sync [zone] --from target\n"
 	"                   [--name name] [--dry-run [--json] | --yes]",
-	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 1, 1, run_sync},
+	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 0, 1, run_sync},
     {"unmark", "delete the bookkeeping records from the targets",
 	"[-f file] unmark [zone] [--yes]", "unmark example.org", OPT_YES, 0, 1,
 	run_unmark},

@@ -437,7 +437,8 @@ def test_invalid_option_prints_usage():
                   ["genkey", "a", "hmac-sha256", "b"], ["genkey", "-a"],
                   ["-s", "/x", "genkey", "a"], ["--json", "genkey", "a"],
                   ["--yes", "status"], ["--dry-run", "compare"],
-                  ["sync", "zone"], ["sync", "--from", "a"],
+                  ["sync", "zone"], ["sync", "--from", "a", "--name", "b"],
+                  ["sync", "--from", "a", "--dry-run", "--json"],
                   ["sync", "zone", "--from", "a", "--yes", "--dry-run"],
                   ["sync", "zone", "--from", "a", "--json"],
                   ["compare", "--from", "a"]):
@@ -712,7 +713,7 @@ def test_bash_completes_commands_and_targets(controlled):
     assert complete(*at, "export", "bind", "") == ["one", "two"]
     assert complete(*at, "disable", "t") == ["two"]
     assert complete(*at, "stats", "--p") == ["--prometheus"]
-    assert complete(*at, "sync", "") == ["a.test."]
+    assert complete(*at, "sync", "") == ["a.test.", "--from"]
     assert complete(*at, "sync", "a.test.", "--f") == ["--from"]
     assert complete(*at, "sync", "a.test.", "--from", "") == ["one", "two"]
 

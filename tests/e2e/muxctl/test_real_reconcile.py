@@ -324,3 +324,26 @@ def test_no_update_is_lost_under_load(make_site):
         assert done.result().returncode in (0, 1)
     site.resolve("pdns")
     assert acknowledged and acknowledged <= site.data("bind")
+
+
+def test_sync_without_a_zone_copies_all_synced_zones(farm, tmp_path):
+    """A zone that fails does not keep the others from being copied."""
+    servers, zones = farm
+    source, other = servers["bind"], servers["knot"]
+    *synced, unsynced = names = [next(zones) for _ in range(3)]
+    for zone in names:
+        source.edit("add a 60 TXT x", zone=zone)
+
+    def sync(status, **settings):
+        file = mux.write_secret(tmp_path / "conf", mux.config_text(
+            [source.as_target("source", zones="example."),
+             other.as_target("other")], **settings))
+        return muxctl(file, "sync", "--from", "source", "--yes", status=status)
+    assert "name a zone" in sync(3).stderr
+    done = sync(2, sync_zones=["a.example.", *synced])
+    for zone in synced:
+        assert f"; zone {zone}\n" in done.stdout
+        assert data(other, zone) == data(source, zone)
+    assert data(other, unsynced) != data(source, unsynced)
+    done = sync(0, sync_zones=["not-on-the-source.test.", *synced])
+    assert done.stdout.count(VERIFIED) == len(synced)
