@@ -262,6 +262,25 @@ run_reload(struct command_request *request)
 	return DEFERRED;
 }
 
+/* Returns whether some client key is not limited to a list of synced zones. */
+static bool
+has_unsynced_zones(const struct conf *conf)
+{
+	size_t i, k;
+
+	for (i = 0; i < conf->nclients; i++) {
+		const struct zone_set *zones = &conf->clients[i].zones;
+
+		if (zones->count == 0)
+			return true; /* it may update every zone */
+		for (k = 0; k < zones->count; k++) {
+			if (!conf_is_synced(conf, &zones->names[k]))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* Handles both "disable" and "enable". */
 static int
 run_disable(struct command_request *request)
@@ -277,9 +296,11 @@ run_disable(struct command_request *request)
 	    is_disabled ? "disabled" : "enabled");
 	error = supervisor_set_disabled(
 	    request->supervisor, target->name, is_disabled);
-	fprintf(request->out,
-	    "%s\nmissed updates are repaired only in sync_zones\n",
+	fprintf(request->out, "%s\n",
 	    is_disabled ? "disabled: no updates are forwarded" : "enabled");
+	if (has_unsynced_zones(request->supervisor->current->conf))
+		fputs("missed updates are repaired only in sync_zones\n",
+		    request->out);
 	if (error != 0)
 		fprintf(request->out,
 		    "a restart will undo this: cannot write to state_dir: %s\n",
