@@ -267,11 +267,20 @@ target_reason(const struct supervisor *supervisor, size_t target,
 	const struct generation *generation = supervisor->current;
 	const struct health *health = &supervisor->health;
 	const char *reason = health_reason(&health->targets[target], text);
+	size_t nenabled = generation->conf->ntargets -
+			  targets_count(generation->live_settings.disabled);
 	bool is_unsynced = false;
 	size_t i;
 
 	if (health->targets[target].state == TARGET_DISABLED)
 		return "disabled; to use it again, run \"ddns-muxctl enable\"";
+	/*
+	 * A site runs for days with its secondary disabled. The primary has no
+	 * server to be compared with, which is no fault of the primary.
+	 * Test: test_bind_site_keeps_working.
+	 */
+	if (nenabled == 1)
+		return reason;
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 
