@@ -272,7 +272,10 @@ attempt(struct run *run, bool may_write)
 	if (run->is_json)
 		return print_json(run, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {
-		puts("; verified: no differences");
+		puts(run->plan.nupdated == 0
+			 ? "; verified: no differences"
+			 : "; verified: only newer updates differ, and "
+			   "ddns-mux copies those");
 		return ZONE_EQUAL;
 	}
 	if (!may_write)
@@ -335,6 +338,7 @@ sync_zone(struct session *session, const struct name *zone,
 
 		status = attempt(&fresh, run.ncomparisons < ATTEMPTS);
 		run.plan.start_version = fresh.plan.start_version;
+		run.plan.previous = fresh.plan.planned;
 		diff_free(&fresh.diff);
 		if (run.plan.is_synced && !options->is_dry_run)
 			ctl_client_notify(
