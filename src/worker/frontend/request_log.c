@@ -184,6 +184,26 @@ request_log_is_needed(const struct slot *slot)
 	       find_anomalies(&slot->update, found) > 0;
 }
 
+/* Returns whether an anomaly is a missed update that sync repairs, and that
+ * therefore needs no warning. */
+static bool
+is_left_to_sync(const struct update *update, enum counter anomaly)
+{
+	if (update->zone == NULL)
+		return false;
+	/*
+	 * A pass writes B's first marker between the read and the write of a
+	 * lease. A applies the lease, and our own guard fails on B. A correct
+	 * adoption would end with a warning.
+	 * Test: test_knot_site_keeps_working.
+	 */
+	if (anomaly == STAT_RCODE_MISMATCH)
+		return update->rcode == RCODE_NOERROR &&
+		       targets_is_empty(
+			   fanout_in_class(&update->fanout, OUTCOME_REFUSED));
+	return anomaly == STAT_PARTIALLY_APPLIED;
+}
+
 void
 request_log_update(struct frontend *frontend, const struct slot *slot)
 {
@@ -204,11 +224,9 @@ request_log_update(struct frontend *frontend, const struct slot *slot)
 		stats->worker.count[counter]++;
 		sbuf_addf(&line, ": %s", counters_message(counter));
 		suppressed = 0;
-		/* In a synced zone a missed update is repaired. */
 		if (log_rate_allow(&stats->rates[counter], frontend->now_us,
 			&suppressed) &&
-		    (counter != STAT_PARTIALLY_APPLIED ||
-			slot->update.zone == NULL))
+		    !is_left_to_sync(&slot->update, counter))
 			level = LEVEL_WARNING;
 		if (suppressed > 0)
 			sbuf_addf(&line, " (%u more suppressed)", suppressed);
