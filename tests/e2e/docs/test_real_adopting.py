@@ -3,6 +3,7 @@
 worked before must still work, and what was refused must still be refused."""
 import contextlib
 import ipaddress
+import json
 import re
 
 import guide
@@ -20,13 +21,18 @@ LEASE_INTERVAL_S = 0.2
 # limit, a busy host thus gets more work the further it falls behind.
 LEASES_IN_FLIGHT = 2
 OTHERS = (None, *KEYS.values())
-SWITCH = ("4.1", "4.3", "5")
+MUX = "127.0.0.1 5320"
+ALARM = re.compile(r"(?i)warning|error:|conflict\b|remain|only in sync_zones")
+BIND_CONF, KNOT_CONF = "/etc/bind/named.conf.local", "/etc/knot/knot.conf"
+# A command is a prompt of the guide, once for each host on which it is typed.
+# The guide of 0.5.0 had 25 for BIND.
+COMMANDS_MAX = 16
 
 
 def follows_also(*numbers):
     """Like follows(), for the steps that all sites take, and these."""
     return follows(*(f"ADOPTING {number}"
-                     for number in ("1", *SWITCH, *numbers)))
+                     for number in ("1", "2", "4", "5.6", *numbers)))
 
 
 def merged(old, part):
@@ -35,6 +41,9 @@ def merged(old, part):
         timeout, servers = part.splitlines()
         assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
+    if part.startswith("types"):
+        old = re.sub(r"(?s)\b(types|names) = .*?;", "", old)
+        return old.replace("sources =", part + "sources =")
     if part.startswith("type primary"):
         return old.replace(lived_in.BIND_SECONDARY, part, len(ZONES))
     include = part.splitlines(keepends=True)[0]
@@ -49,11 +58,22 @@ def merged(old, part):
     return include + old
 
 
+def assert_no_alarm(site):
+    """No command, status or log line so far has alarmed the operator."""
+    kea = site.kea
+    status = json.loads(kea.shell("ddns-muxctl --json").stdout)
+    assert not any(zone["conflicts"] for zone in status["zones"])
+    lines = site.printed.splitlines() + kea.log("ddns-mux").lines
+    alarms = "\n".join(filter(ALARM.search, lines))
+    assert not alarms, alarms
+
+
 class Adoption:
     """Executes steps of the guide, and checks the site after each."""
 
     def __init__(self, site, leases, old_records):
         self.site, self.leases, self.old_records = site, leases, old_records
+        self.commands, self.originals = 0, {}
         self.old_rights = rights(site, OTHERS)
         for key, operation, is_allowed in (
                 ("web.", "update", True), ("transfer.", "transfer", True),
@@ -69,7 +89,14 @@ class Adoption:
         self.wait_for_leases(NS3)
 
     def do(self, block):
-        block = self.site.take(block)._replace(
+        if block in self.site.undone:
+            self.site.take(block)
+        self.commands += len(block.commands)
+        for name in block.hosts if block.kind == guide.PART else ():
+            self.originals.setdefault(
+                (name, block.path), self.site.host(name).run(
+                    f"cat {block.path}"))
+        block = block._replace(
             text=block.text.replace("SECRET==", SECRETS["dhcp"]))
         # The guide asks for a quiet time while pdnsutil writes to ns1.
         is_writing = re.search("export powerdns|set-meta", block.text)
@@ -83,6 +110,61 @@ class Adoption:
         self.leases.check(block.text)
         if block.kind == guide.COMMANDS:
             self.check_rights(block)
+
+    def repeat_for_ns2(self, number, promote=lambda: None):
+        """Repeats a section without the clients of ns1. promote() makes the
+        other changes of the file."""
+        export, part, reload = (guide.renamed(block, ns1="ns2") for block
+                                in guide.section(f"ADOPTING {number}"))
+        self.do(export)
+        self.do(part._replace(text=re.sub(
+            r"\w+ (dhcp|web)\b.*?;|, web, wpad, dhcp", "", part.text)))
+        promote()
+        self.do(reload)
+
+    def promote_bind(self):
+        self.repeat_for_ns2(
+            "3.2", lambda: self.do(*guide.section("ADOPTING 5.2")))
+
+    def promote_knot(self):
+        self.repeat_for_ns2("3.3", lambda: self.site.edit(
+            KNOT_CONF, lambda old: old.replace(
+                lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2"))
+
+    def undo_edits(self, path, reload):
+        for name in "ns1", "ns2":
+            self.site.host(name).write(path, self.originals[name, path])
+            self.site.host(name).run(reload)
+
+    def write_directly(self, label):
+        """Another client adds a record on ns1, which must never be lost."""
+        owner = f"{label}.example.org."
+        assert lived_in.update(self.site, "web", f"add {owner} 60 TXT direct")
+        self.old_records.add((owner, "TXT", '"direct"'))
+
+    def switch(self, number):
+        """Follows the guide until Kea uses ddns-mux."""
+        self.follow(number, "4")
+        self.write_directly("switched")
+        self.check_switched()
+
+    def check_switched(self):
+        """The only complaint of the status is that ns2 is disabled."""
+        kea = self.site.kea
+        self.site.wait_log("... update ... key=dhcp. ...")
+        wait_until(lambda: "checking" not in kea.shell("ddns-muxctl").stdout,
+                   LIMIT, "the first pass has ended")
+        status = kea.shell("ddns-muxctl").stdout
+        assert re.findall(r"ns\d(?:, zone \S+)?: \w+", status) == [
+            "ns2: disabled"], status
+        assert_no_alarm(self.site)
+
+    def enable(self):
+        """Takes the last step, while ns2 lacks leases and a direct change."""
+        self.write_directly("promoted")
+        self.follow("5.6")
+        self.check_adopted()
+        assert_no_alarm(self.site)
 
     def check_rights(self, block):
         """Repeats the test, because a reload completes in the background."""
@@ -119,12 +201,7 @@ class Adoption:
             (server, f"ddns-mux-{server}.", zone, operation)
             for server in ("ns1", "ns2") for zone in ZONES
             for operation in ("transfer", "update")}
-        site.wait_log("... update ... key=dhcp. ...")
-        site.host("web").run(
-            f"printf '%s\\n' 'server {NS1}' 'zone example.org' 'add "
-            "web.example.org 60 TXT direct' send | "
-            f"nsupdate -y hmac-sha256:web:{SECRETS['web']}")
-        self.old_records.add(("web.example.org.", "TXT", '"direct"'))
+        self.write_directly("adopted")
         with self.leases.paused():
             compare(site)
         self.wait_for_leases(NS2)
@@ -137,15 +214,24 @@ class Adoption:
 
 
 @contextlib.contextmanager
-def adopting(site, *kind, **options):
-    """Yields an Adoption that has taken the first step."""
-    lived_in.populate(site, *kind, **options)
+def adopting(site):
+    """Yields an Adoption that has taken the first two steps."""
+    reservation, = map(site.take, guide.section("ADOPTING 1"))
+    assert lived_in.update(site, "web", f"add {reservation.text.strip()}")
     # Before the first new lease, whose PTR record a later one replaces.
     old_records = records(site, NS1)
     with Leases(site, LEASE_INTERVAL_S, LEASES_IN_FLIGHT) as leases:
         adoption = Adoption(site, leases, old_records)
-        adoption.follow("1")
+        adoption.follow("2")
         yield adoption
+
+
+@contextlib.contextmanager
+def comparing_rights_of_kea(site, gained=()):
+    before = lived_in.rights_of_kea(site, NS1, "before")
+    assert before | set(gained) == {"A", "PTR"}
+    yield
+    assert lived_in.rights_of_kea(site, MUX, "after") == before | set(gained)
 
 
 def assert_validates(site, name):
@@ -159,13 +245,15 @@ def assert_validates(site, name):
             f"delv -a anchor +root=example.org @{NS2} {owner}")
 
 
-@follows_also("2.2", "2.3", "3.1", "6.1", "6.2")
+@follows_also("3.1", "5.1", "5.4", "6.1", "6.2")
 def test_powerdns_site_keeps_working(empty_site):
     site = empty_site
-    with adopting(site, "pdns", SECONDARY, is_signed=True) as adoption:
-        adoption.follow("2.2", "2.3", "3.1", *SWITCH)
+    lived_in.populate(site, "pdns", SECONDARY, lived_in.sign_powerdns)
+    with adopting(site) as adoption:
+        adoption.switch("3.1")
+        adoption.follow("5.1", "5.4")
         name, _ = adoption.leases.lease(adoption.leases.sent)
-        adoption.check_adopted()
+        adoption.enable()
         assert_validates(site, name)
         adoption.follow("6.1")
         permissions, secondary = guide.section("ADOPTING 6.2")
@@ -177,69 +265,120 @@ def test_powerdns_site_keeps_working(empty_site):
         assert_validates(site, name)
 
 
-@follows_also("2.4", "3.2", "6.1", "6.3")
+@follows_also("3.2", "5.2", "6.1", "6.3")
 def test_bind_site_keeps_working(empty_site):
-    with adopting(empty_site, "bind", SECONDARY) as adoption:
-        adoption.follow("2.4", "3.2", *SWITCH)
-        adoption.check_adopted()
-        adoption.follow("6.1", "6.3")
-        adoption.check_backed_out()
-
-
-@follows_also("2.5", "3.3", "6.1", "6.4")
-def test_knot_site_keeps_working(empty_site):
-    with adopting(empty_site, "knot", SECONDARY) as adoption:
-        save, reload = guide.section("ADOPTING 2.5")
-        adoption.do(save)
-        empty_site.edit("/etc/knot/knot.conf", lambda old: old.replace(
-            lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2")
-        adoption.do(reload)
-        adoption.follow("3.3", *SWITCH)
-        adoption.check_adopted()
-        adoption.follow("6.1", "6.4")
-        adoption.check_backed_out()
-
-
-@follows_also("3.1")
-def test_new_server_is_filled(empty_site):
-    with adopting(empty_site, "pdns", NEW) as adoption:
-        adoption.follow("3.1", *SWITCH)
-        adoption.check_adopted()
-
-
-@follows_also("3.2", "4.2")
-def test_drifted_servers_are_merged(empty_site):
-    with adopting(empty_site, "bind", DRIFTED) as adoption:
-        adoption.follow("3.2", "4.1", "4.2", "4.3", "5")
-        adoption.check_adopted()
-    owners = {owner for owner, *_ in records(empty_site, NS2)}
-    assert "plotter.example.org." in owners
-    assert "retired.example.org." not in owners
-
-
-def test_leases_that_ns2_has_missed_can_change_during_the_switch(empty_site):
     site = empty_site
-    returning = dict(name="returning.example.org.", address="192.0.2.150")
-    leaving = dict(name="leaving.example.org.", address="192.0.2.151")
+    lived_in.populate(site, "bind", SECONDARY)
+    with adopting(site) as adoption:
+        adoption.switch("3.2")
+        with adoption.leases.paused():
+            site.kea.restart("ddns-mux")
+        adoption.wait_for_leases(NS2)
+        adoption.check_switched()
+        adoption.promote_bind()
+        adoption.enable()
+        assert adoption.commands <= COMMANDS_MAX
+        adoption.follow("6.1")
+        adoption.undo_edits(BIND_CONF, "rndc reconfig")
+        adoption.follow("6.3")
+        adoption.check_backed_out()
 
-    def do(*blocks):
-        for block in blocks:
+
+@follows_also("3.3", "6.1", "6.4")
+def test_knot_site_keeps_working(empty_site):
+    site = empty_site
+    lived_in.populate(site, "knot", SECONDARY)
+    with comparing_rights_of_kea(site), adopting(site) as adoption:
+        adoption.switch("3.3")
+        adoption.promote_knot()
+        adoption.enable()
+        assert adoption.commands <= COMMANDS_MAX
+    with Leases(site, LEASE_INTERVAL_S, LEASES_IN_FLIGHT) as adoption.leases:
+        adoption.follow("6.1")
+        adoption.undo_edits(KNOT_CONF, "knotc reload")
+        adoption.follow("6.4")
+        adoption.check_backed_out()
+
+
+@follows_also("3.1", "5.1")
+def test_new_server_is_filled(empty_site):
+    site = empty_site
+    lived_in.populate(site, "pdns", NEW, lived_in.add_lua_policy)
+    with comparing_rights_of_kea(site), adopting(site) as adoption:
+        site.edit(lived_in.LUA_FILE, lambda old:
+                  old + 'unlimited["ddns-mux-ns1."] = true', "ns1")
+        with adoption.leases.paused():
+            site.host("ns1").restart("pdns")
+        adoption.switch("3.1")
+        adoption.follow("5.1")
+        adoption.enable()
+
+
+@follows_also("3.2", "5.5")
+def test_drifted_servers_are_merged(empty_site):
+    site = empty_site
+    lived_in.populate(site, "bind", DRIFTED)
+    # BIND has types for each zone, and ddns-mux for each key, as the guide says.
+    with comparing_rights_of_kea(site, {"PTR"}), adopting(site) as adoption:
+        adoption.switch("3.2")
+        adoption.repeat_for_ns2("3.2")
+        adoption.follow("5.5")
+        adoption.enable()
+    assert "plotter.example.org." in owners(site, NS2)
+    assert "retired.example.org." not in owners(site, NS2)
+
+
+# Special cases, without continuous leases
+
+
+def owners(site, address):
+    return {owner for owner, *_ in records(site, address)}
+
+
+def follow(site, *numbers):
+    site.mark()
+    for number in numbers:
+        for block in guide.section(f"ADOPTING {number}"):
             site.do(block._replace(
                 text=block.text.replace("SECRET==", SECRETS["dhcp"])), merged)
+            if "kill -HUP" in block.text:
+                site.wait_log("DCTL_CONFIG_COMPLETE")
 
-    lived_in.populate(site, "bind", NEW)
+
+def test_secondary_is_behind_because_the_serial_does_not_rise(empty_site):
+    """The leases that ns2 has missed change again during the adoption."""
+    site = empty_site
+    returning = dict(name="host-101.example.org.", address="192.0.2.101")
+    ended = dict(name="host-102.example.org.", address="192.0.2.102")
+    leaving = dict(name="leaving.example.org.", address="192.0.2.151")
+    lived_in.populate(site, "pdns", SECONDARY, lived_in.freeze_serials)
+    stale = records(site, NS2)
+    for lease in returning, ended:
+        assert site.lease("remove", **lease) == "REMOVE_SUCCEEDED"
+    for lease in leaving, {}:
+        assert site.lease(**lease) == "ADD_SUCCEEDED"
+    follow(site, "2", "3.1", "4")
     assert site.lease(**returning) == "ADD_SUCCEEDED"
-    copy, start = guide.section("ADOPTING 4.3")
-    *switch, finish = guide.section("ADOPTING 5")
-    do(*guide.section("ADOPTING 1"), *guide.section("ADOPTING 3.2"), copy)
-    assert site.lease("remove", **returning) == "REMOVE_SUCCEEDED"
-    assert site.lease(**leaving) == "ADD_SUCCEEDED"
-    site.mark()
-    do(start, *switch)
-    site.wait_log("DCTL_CONFIG_COMPLETE")
-    assert site.lease(**returning) == "ADD_SUCCEEDED"
+    follow(site, "5.1")
     assert site.lease("remove", **leaving) == "REMOVE_SUCCEEDED"
-    do(finish)
+    assert records(site, NS2) == stale
+    wanted = {record for record in records(site, NS1)
+              if "_ddns-mux" not in record[0]}
+    follow(site, "5.6")
     for address in NS1, NS2:
-        owners = {owner for owner, *_ in records(site, address)}
-        assert returning["name"] in owners and leaving["name"] not in owners
+        assert wanted <= records(site, address)
+        assert not {ended["name"], leaving["name"]} & owners(site, address)
+    assert_no_alarm(site)
+
+
+def test_direct_change_during_the_last_step_is_kept(empty_site):
+    site = empty_site
+    lived_in.populate(site, "pdns", SECONDARY)
+    follow(site, "2", "3.1", "4", "5.1")
+    block, = guide.section("ADOPTING 5.6")
+    _, sync, enable, wait = (command.script for command in block.commands)
+    site.kea.run(sync)
+    assert lived_in.update(site, "web", "add late.example.org 60 TXT direct")
+    assert "a conflict needs" in site.kea.shell(f"{enable} && {wait}").stdout
+    site.kea.run(f"{sync} && {wait}")
+    assert "late.example.org." in owners(site, NS1) & owners(site, NS2)

@@ -109,9 +109,10 @@ def transfer_from_first(site):
                    f"pdns-2 has transferred {zone}")
 
 
-@follows("MAINTENANCE 1.6")
+@follows("README 3")
 def test_secondary_is_converted(empty_site):
-    """The secondary has the primary's marker, and lacks its latest record."""
+    """Follows MAINTENANCE 1.6 after ddns-mux was started too early. The
+    secondary has the primary's marker, and lacks its latest record."""
     site = empty_site
     first, second = map(site.host, SERVERS)
     first.write(REPLICATION, "allow-axfr-ips=192.0.2.2\n")
@@ -130,7 +131,15 @@ def test_secondary_is_converted(empty_site):
     transfer_from_first(site)
     assert any("_ddns-mux" in line for line in records(second))
     bypass(site, 1, "late", "192.0.2.7")
-    site.follow("MAINTENANCE 1.6")
+    assert "is a secondary for this zone" in site.kea.shell(
+        f"ddns-muxctl probe pdns-2 {ZONES[1]}").stdout
+    convert, copy = (
+        guide.renamed(*guide.section(f"ADOPTING {number}"), ns1="pdns-1",
+                      ns2="pdns-2") for number in ("5.1", "5.6"))
+    *commands, _enable, _wait = copy.commands
+    site.do(convert)
+    site.do(copy._replace(commands=commands))
+    site.follow("README 3")
     bypass(site, 1, "later", "192.0.2.8")
     compare(site)
     for label in ("late", "later"):

@@ -74,6 +74,16 @@ def block(section, paragraph, lines):
     return Block(LOG if is_log else FIGURE, section, text)
 
 
+def renamed(original, **hosts):
+    """Returns a block for other hosts; ns1="ns2" replaces ns1 with ns2."""
+    def rename(text):
+        return re.sub("|".join(hosts), lambda match: hosts[match[0]], text)
+    text = rename(original.text)
+    return original._replace(
+        text=text, hosts=tuple(map(rename, original.hosts)),
+        commands=commands(text.splitlines()) if original.commands else ())
+
+
 def path(name):
     return pathlib.Path(ROOT, name if name == "README" else f"doc/{name}.md")
 

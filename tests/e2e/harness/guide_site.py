@@ -25,8 +25,7 @@ ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "laptop": "192.0.2.20", "bind": "192.0.2.3", "knot": "192.0.2.4",
              "ns1": "192.0.2.31", "ns2": "192.0.2.32", "ns3": "192.0.2.33"}
 # Prompts that stand for several hosts
-BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2"),
-        "ns": ("ns1", "ns2")}
+BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2")}
 ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
@@ -71,12 +70,8 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 FAILURES = {
     ("EVERYDAY 2", "ddns-muxctl lookup printer.example.org"),
     ("EVERYDAY 4", "ddns-muxctl compare example.org"),
-    ("MAINTENANCE 1.6", "ddns-muxctl probe pdns-2 2.0.192.in-addr.arpa"),
     ("MAINTENANCE 2.2", "ddns-muxctl compare example.org"),
-    ("ADOPTING 4.1", "ddns-muxctl compare"),
 }
-# This fails if an update reaches only ns1 while it runs, as the guide says.
-RACING_SYNC = ("ADOPTING 4.3", "ADOPTING 5")
 
 
 def one_site(module):
@@ -129,7 +124,7 @@ def for_installed_kea(script):
 
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
           r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
-SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+) (.*)")
+SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+)[\s\\]+(.*)")
 CHECKED_RESTART = re.compile(r"(?s)(.*) &&\s+service (\S+) restart")
 SENDER = """
 import socket, sys
@@ -148,6 +143,7 @@ class Site:
         self.network = stack.enter_context(Network())
         self.number = 100
         self.marks, self.sender = {}, None
+        self.printed = ""  # by the commands of the guides
 
     def host(self, name, like=None):
         """Returns a host. On first use, creates it with its own prerequisites,
@@ -229,7 +225,7 @@ class Site:
         elif words[0] == "service":  # no init system
             getattr(host, words[2])(words[1])
         elif match := CHECKED_RESTART.fullmatch(command.script):
-            check_output(command, host.run(match[1]))
+            self.check_output(command, host.run(match[1]))
             host.restart(match[2])
         elif words[:2] == ["apt-get", "install"]:  # no network
             host.run("dpkg -s " + " ".join(
@@ -237,18 +233,20 @@ class Site:
         elif words[0] == "scp":  # no ssh
             self.copy(host, words)
         elif match := SSH.fullmatch(command.script):
-            check_output(command, self.ssh(host.run(match[1]), *match.group(
-                2, 3)))
+            self.check_output(command, self.ssh(host.run(match[1]),
+                                                *match.group(2, 3)))
         else:
             done = host.shell(for_installed_kea(command.script))
-            check_output(command, done.stdout)
+            self.check_output(command, done.stdout)
             has_failed = (section, command.script) in FAILURES
-            if section in RACING_SYNC and "--from ns1" in command.script:
-                has_failed = done.returncode == 1
             assert (done.returncode != 0) == has_failed, done
             if words[:2] == ["ddns-muxctl", "init"]:
                 self.edit(MUX_CONF, functools.partial(
                     with_long_timeouts, MUX_CONF), command.host)
+
+    def check_output(self, command, found):
+        self.printed += found
+        check_output(command, found)
 
     def ssh(self, text, name, remote="sh"):
         """Emulates "ssh root@NAME REMOTE" with text as its input, and the calls

@@ -3,7 +3,10 @@
 
 Kea and the client web update ns1, each with its own key. ns2 is the second
 server. ns3 stays a secondary; it is always Knot, and accepts only a signed
-NOTIFY. All three also have a zone that ddns-mux does not manage."""
+NOTIFY. All three also have a zone that ddns-mux does not manage.
+
+ns1 limits Kea's key to the types of IPv4 leases, and denies it the name wpad.
+PowerDNS does so only after add_lua_policy()."""
 import base64
 import itertools
 import json
@@ -25,6 +28,7 @@ NS1, NS2, NS3 = (ADDRESSES[name] for name in ("ns1", "ns2", "ns3"))
 DNS_PORT, NOERROR = 53, 0
 CONNECTIONS = 8  # at a time, because Knot can delay each update by a second
 OLD_LEASES = 3
+RESERVED = "wpad.example.org."
 SECRET_FILE = "/etc/kea/dhcp.secret"
 KEA_TIMEOUT_MS = 3400  # as exported after guide_site.with_long_timeouts()
 
@@ -70,9 +74,47 @@ def start_powerdns(host, role):
     host.start("pdns")
 
 
+def sign_powerdns(host):
+    host.run("pdnsutil secure-zone example.org")
+    host.restart("pdns")
+
+
+def freeze_serials(host):
+    """Makes updates leave the serials of PowerDNS as they are."""
+    for zone in ZONES:
+        host.run(f"pdnsutil set-meta {zone} SOA-EDIT-DNSUPDATE SOA-EDIT && "
+                 f"pdnsutil set-meta {zone} SOA-EDIT NONE")
+    host.restart("pdns")
+
+
+LUA_FILE = "/etc/powerdns/policy.lua"
+# PowerDNS responds with NOERROR if the policy returns false. rights() needs an
+# error, and gets it from the assertions.
+LUA_POLICY = f"""unlimited = {{ ["web."] = true }}
+types = {{ [pdns.A] = true, [pdns.PTR] = true, [pdns.DHCID] = true,
+          [pdns.ANY] = true }}
+function updatepolicy(input)
+    local key = input:getTsigName():toString()
+    assert(input:getZoneName():toString() ~= "{OTHER_ZONE}.")
+    assert(unlimited[key] or key == "dhcp.")
+    return unlimited[key] or (types[input:getQType()] == true and
+                              input:getQName():toString() ~= "{RESERVED}")
+end
+"""
+
+
+def add_lua_policy(host):
+    """The policy takes the place of the zones' permissions for updates."""
+    host.write(LUA_FILE, LUA_POLICY)
+    host.write("/etc/powerdns/pdns.d/policy.conf",
+               f"lua-dnsupdate-policy-script={LUA_FILE}")
+    host.restart("pdns")
+
+
 BIND_UPDATES = dict(zip(ALL_ZONES, (
-    "allow-update { key dhcp; key web; };",
-    "update-policy { grant dhcp zonesub ANY; };",
+    f"update-policy {{ deny dhcp name {RESERVED} ANY; "
+    "grant dhcp zonesub A DHCID; grant web zonesub ANY; };",
+    "allow-update { key dhcp; };",
     "update-policy { grant web zonesub TXT; };")))
 BIND_SECONDARY = f"type secondary; primaries {{ {NS1} key transfer; }};"
 
@@ -98,10 +140,20 @@ def start_bind(host, role):
 
 
 KNOT_SECONDARY = "    master: ns1\n"
-KNOT_RULES = """acl:
-  - id: clients
-    key: [ dhcp, web ]
+KNOT_RULES = f"""acl:
+  - id: web
+    key: web
     action: update
+  - id: wpad
+    key: dhcp
+    action: update
+    update-owner: name
+    update-owner-name: {RESERVED}
+    deny: on
+  - id: dhcp
+    key: dhcp
+    action: update
+    update-type: [ A, PTR, DHCID, ANY ]
   - id: transfer
     key: transfer
     action: [ transfer, notify ]
@@ -122,7 +174,7 @@ def start_knot(host, role):
                  "    key: transfer\n")
     text += KNOT_RULES
     if role == PRIMARY:
-        text += "    acl: clients\n    notify: [ ns2, ns3 ]\n"
+        text += "    acl: [ web, wpad, dhcp ]\n    notify: [ ns2, ns3 ]\n"
     text += "zone:\n"
     for zone in ALL_ZONES:
         text += f"  - domain: {zone}\n"
@@ -149,15 +201,15 @@ def start_kea(host):
     host.start(D2)
 
 
-def populate(site, program, second_role, is_signed=False):
-    """Starts the servers and Kea, and registers some leases."""
+def populate(site, program, second_role, prepare=None):
+    """Starts the servers and Kea, and registers some leases. prepare(host)
+    changes ns1 before that."""
     hosts = [site.host(name, like) for name, like in (
         ("ns1", program), ("ns2", program), ("ns3", "knot"))]
     first, second, third = hosts
     START[program](first, PRIMARY)
-    if is_signed:
-        first.run("pdnsutil secure-zone example.org")
-        first.restart("pdns")
+    if prepare:
+        prepare(first)
     start_kea(site.kea)
     for _ in range(OLD_LEASES):
         assert site.lease() == "ADD_SUCCEEDED"
@@ -186,7 +238,7 @@ def key_of_mux(site, server):
 
 def requests(zone):
     """Returns a request for each operation. None of them changes the zone."""
-    deletion = wire.rr(f"absent.{zone}", wire.TXT, wire.ANY, ttl=0)
+    deletion = wire.rr(f"absent.{zone}", wire.A, wire.ANY, ttl=0)
     return {"query": wire.message(zone=zone, flags=0),
             "transfer": wire.message(zone=[wire.question(zone, wire.AXFR)],
                                      flags=0),
@@ -215,3 +267,30 @@ def rights(site, keys):
                     for key, zone in itertools.product(keys, ALL_ZONES)
                     for operation, data in requests(zone).items()}
     return {right for right, future in results.items() if future.result()}
+
+
+def update(site, key, *changes, server=NS1):
+    """Sends each change of example.org as an update of its own. Returns whether
+    all have succeeded."""
+    lines = " ".join(f"'{change}' send" for change in changes)
+    return site.kea.shell(
+        f"printf '%s\\n' 'server {server}' 'zone example.org' {lines} | "
+        f"nsupdate -v -y hmac-sha256:{key}:{SECRETS[key]}").returncode == 0
+
+
+SAMPLES = {"A": "192.0.2.9", "AAAA": "2001:db8::9", "TXT": "text",
+           "MX": "10 www.example.org.", "NS": "ns.example.net.",
+           "CNAME": "www.example.org.", "PTR": "www.example.org."}
+
+
+def rights_of_kea(site, server, label):
+    """Returns the types that Kea's key can add to example.org through a server,
+    and RESERVED if a DHCP client gets that name. label makes the names new."""
+    wanted = {(f"{label}-{rtype.lower()}.example.org.", rtype)
+              for rtype in SAMPLES}
+    update(site, "dhcp", *(f"add {owner} 60 {rtype} {SAMPLES[rtype]}"
+                           for owner, rtype in wanted), server=server)
+    site.lease(name=RESERVED)
+    found = {(owner, rtype) for owner, rtype, _ in records(site, NS1)}
+    return ({rtype for _, rtype in wanted & found}
+            | {owner for owner, _ in {(RESERVED, "A")} & found})

@@ -126,7 +126,7 @@ def test_init_takes_the_key_that_kea_has(kea, text):
 
 @pytest.mark.parametrize("end", ["", "\n"], ids=["bare", "newline"])
 def test_init_and_export_take_the_secret_file_that_kea_has(kea, end):
-    """The option is that of doc/ADOPTING.md 1."""
+    """The option is that of doc/ADOPTING.md 2."""
     option, path = re.search(r"`(--key-file \S+:(\S+))`",
                              guide.path("ADOPTING").read_text()).groups()
     kea.run(f"install -m 400 -o _kea /dev/null {path}")
