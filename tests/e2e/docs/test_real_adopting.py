@@ -382,3 +382,14 @@ def test_direct_change_during_the_last_step_is_kept(empty_site):
     assert "a conflict needs" in site.kea.shell(f"{enable} && {wait}").stdout
     site.kea.run(f"{sync} && {wait}")
     assert "late.example.org." in owners(site, NS1) & owners(site, NS2)
+
+
+def test_site_backs_out_before_the_promotion(empty_site):
+    site = empty_site
+    lived_in.populate(site, "bind", SECONDARY)
+    follow(site, "2", "3.2", "4")
+    assert site.lease() == "ADD_SUCCEEDED"
+    follow(site, "6.1")
+    assert site.lease() == "ADD_SUCCEEDED"
+    assert "_ddns-mux" not in str(records(site, NS1))
+    eventually(lambda: records(site, NS2), records(site, NS1))
