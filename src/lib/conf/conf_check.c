@@ -79,6 +79,46 @@ conf_find_listener(const struct conf *conf, const struct addr *addr)
 		   : find_listener(addr, conf->listen_tcp, conf->nlisten_tcp);
 }
 
+/* Returns false for a secret that is missing, or may be a placeholder. */
+static bool
+is_same_key(const struct conf *conf, const struct conf_tsig *a,
+    const struct conf_tsig *b)
+{
+	return !conf->is_masked && a->secret_len > 0 &&
+	       a->secret_len == b->secret_len && name_eq(&a->name, &b->name) &&
+	       memcmp(a->secret, b->secret, a->secret_len) == 0;
+}
+
+/*
+ * Two containers restart, and swap their addresses. If both accept the same
+ * key, each is taken for the other, and edits of the edit source are undone.
+ * Test: test_check_warns_of_a_key_that_host_names_share.
+ */
+static void
+warn_shared_key(struct conf_ctx *ctx, size_t nth)
+{
+	const struct conf_target *target = &ctx->conf->targets[nth], *other;
+
+	/* After an error, the names of targets may be missing. */
+	if (ctx->has_error || target->host[0] == '\0')
+		return;
+	for (other = ctx->conf->targets; other < target; other++) {
+		bool can_swap = other->host[0] != '\0' &&
+				strcasecmp(other->host, target->host) != 0;
+
+		if (!can_swap ||
+		    !is_same_key(ctx->conf, &target->tsig, &other->tsig))
+			continue;
+		conf_diag_report(ctx, CONF_WARNING,
+		    locate_setting(ctx, "targets", nth, "tsig"),
+		    "target %s has the same key, so ddns-mux would not notice "
+		    "if their host names swapped addresses: generate a "
+		    "separate key for this target",
+		    other->name);
+		return;
+	}
+}
+
 /* With a shared key, a forwarded update could be replayed as a client's. */
 static void
 check_key_reuse(struct conf_ctx *ctx, size_t nth)
@@ -88,12 +128,7 @@ check_key_reuse(struct conf_ctx *ctx, size_t nth)
 	size_t i;
 
 	for (i = 0; key->name.len != 0 && i < ctx->conf->nclients; i++) {
-		const struct conf_tsig *other = &ctx->conf->clients[i].tsig;
-
-		if (!name_eq(&key->name, &other->name) ||
-		    key->secret_len != other->secret_len ||
-		    key->secret_len == 0 || ctx->conf->is_masked ||
-		    memcmp(key->secret, other->secret, key->secret_len) != 0)
+		if (!is_same_key(ctx->conf, key, &ctx->conf->clients[i].tsig))
 			continue;
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "tsig"),
@@ -132,6 +167,7 @@ check_target(struct conf_ctx *ctx, size_t nth)
 		    "duplicate target name \"%s\": set a unique \"name\"",
 		    target->name);
 	check_key_reuse(ctx, nth);
+	warn_shared_key(ctx, nth);
 	/* Skip an address that failed to parse. */
 	if (addr_port(&target->addr) == 0)
 		return;

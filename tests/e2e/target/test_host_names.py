@@ -11,6 +11,7 @@ import needs
 from daemon_util import assert_responds, wait_for
 from names import NAME_SERVER, Names, status
 from namespace import free_port
+from servers import random_key
 
 
 
@@ -148,3 +149,17 @@ def test_long_host_name_needs_a_target_name(targets, tmp_path):
     del group["name"]
     file = mux.write_secret(tmp_path / "c", mux.config_text([group]))
     assert 'set "name"' in mux.run("-n", "-f", str(file)).stderr
+
+
+def test_check_warns_of_a_key_that_host_names_share(tmp_path):
+    def is_warned(*targets):
+        done = mux.run("-n", "-f", mux.write_secret(
+            tmp_path / "conf", mux.config_text(
+                [{"address": address, "tsig": key.config()}
+                 for address, key in targets])))
+        assert done.returncode == 0, done
+        return "generate a separate key" in done.stderr
+    key = random_key("mux.")
+    assert is_warned(("ns1", key), ("ns2", key))
+    assert not is_warned(("ns1", key), ("ns2", random_key("mux.")))
+    assert not is_warned(("192.0.2.1", key), ("192.0.2.2", key))
