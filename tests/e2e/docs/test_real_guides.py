@@ -189,7 +189,8 @@ def test_leases_work_with_the_faster_query(site):
 def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
     site = empty_site
     quick_start(site)
-    settings, resend, remove = guide.section("CLIENTS 1.4")
+    settings, resend, audit, remove = guide.section("CLIENTS 1.4")
+    script = site.take(audit).commands[0].script
     laptop, server = site.host("laptop"), site.host("pdns-2")
     try:
         site.kea.stop("ddns-mux")
@@ -197,8 +198,14 @@ def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
         site.wait_log("DHCP_DDNS_ADD_FAILED")
         site.kea.start("ddns-mux")
         site.do(settings, merged_into_kea)
-        site.do(resend)
+        site.command(resend.commands[0], resend.section)
+        compare(site)
+        assert site.kea.run(script) == "missing laptop.example.org.\n"
+        for command in site.take(resend).commands[1:]:
+            site.command(command, resend.section)
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+        compare(site)
+        assert site.kea.run(script) == ""
 
         # A name that is not missing keeps its other records.
         site.kea.run(
@@ -218,11 +225,42 @@ def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
     site.kea.start("ddns-mux")
     compare(site)
     assert holds(server, "laptop.example.org") == ["192.0.2.100"]
+    assert site.kea.run(script) == "stale laptop.example.org.\n"
     site.do(remove)
     compare(site)
     assert not holds(server, "100.2.0.192.in-addr.arpa", "PTR")
     assert site.lease(client="another",
                       name="laptop.example.org.") == "ADD_SUCCEEDED"
+    assert_no_false_reports(site, script)
+
+
+def assert_no_false_reports(site, script):
+    """Gives the comparison of CLIENTS 1.4 unusual leases, and failed inputs."""
+    for number, lease in enumerate((
+            {"hostname": "LapTop.Example.org"},
+            {"hostname": "upper.example.org."},
+            {"hostname": "elsewhere.example.net."},
+            {"hostname": "own.example.org.", "fqdn-fwd": False},
+            {"hostname": "expired.example.org.", "expire": 86400},
+            {"hostname": "declined.example.org.", "state": 1}), 150):
+        request = json.dumps({"command": "lease4-add", "arguments": {
+            "ip-address": f"192.0.2.{number}", "fqdn-fwd": True,
+            "hw-address": f"02:00:00:00:00:{number:x}", **lease}})
+        response = site.kea.run(
+            f"{script.splitlines()[0]}; echo '{request}' | $api")
+        assert json.loads(response)["result"] == 0, response
+    record = "60 DHCID AAIBY2/AuCccgoJbsaxcQc9TUapptP69lOjxfNuVAA2kjEA="
+    site.kea.run(
+        "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
+        f"'add UPPER.example.org {record}' 'add six.example.org {record}' "
+        "'add six.example.org 60 AAAA 2001:db8::6' send | "
+        "nsupdate -v -k /etc/ddns-mux/kea-ddns-key.key")
+    compare(site)
+    assert site.kea.run(script) == ""
+    for old, new in (("kea4-ctrl", "absent"), ("get-all", "unknown"),
+                     ("pdns-1.key", "pdns-2.key")):
+        done = site.kea.shell(script.replace(old, new))
+        assert done.returncode != 0 and "example.org" not in done.stdout, done
 
 
 @follows("CLIENTS 1.3")
