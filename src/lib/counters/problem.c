@@ -56,35 +56,57 @@ static bool
 is_repetition(
     const struct problem_entry *old, const struct problem_entry *added)
 {
-	return old->cause == added->cause &&
+	return old->cause == added->cause && name_eq(&old->key, &added->key) &&
 	       name_eq(&old->name, &added->name) &&
 	       addr_same_host(&old->address, &added->address);
 }
 
 /*
- * Returns the index of the entry that a new one replaces, or list->count. If
- * the list is full, that is the oldest. But a key that has half of the list
- * replaces its own oldest, so that it cannot hide the problems of the others.
+ * Returns the index of the oldest entry of the key that has the most entries.
+ * One key fills the list, and then two of Kea's updates fail. If the oldest of
+ * all entries were evicted, Kea's new problems would displace its earlier ones.
+ * Test: test_key_keeps_its_share_in_any_order.
  */
+static size_t
+find_evicted(const struct problem_list *list)
+{
+	struct {
+		const struct name *name;
+		size_t count;
+	} keys[PROBLEMS_MAX];
+	size_t i, nkeys = 0, most = 0, evicted = 0;
+
+	for (i = 0; i < list->count; i++) {
+		const struct name *name = &list->entries[i].key;
+		size_t k = 0;
+
+		while (k < nkeys && !name_eq(keys[k].name, name))
+			k++;
+		if (k == nkeys) {
+			keys[k].name = name;
+			keys[k].count = 0;
+			nkeys++;
+		}
+		if (++keys[k].count >= most) {
+			most = keys[k].count;
+			evicted = i;
+		}
+	}
+	return evicted;
+}
+
+/* Returns the index of the entry that a new one replaces, or list->count. */
 static size_t
 find_replaced(
     const struct problem_list *list, const struct problem_entry *added)
 {
-	size_t i, nown = 0, oldest_own = 0;
+	size_t i;
 
 	for (i = 0; i < list->count; i++) {
-		const struct problem_entry *entry = &list->entries[i];
-
-		if (!name_eq(&entry->key, &added->key))
-			continue;
-		if (is_repetition(entry, added))
+		if (is_repetition(&list->entries[i], added))
 			return i;
-		nown++;
-		oldest_own = i;
 	}
-	if (list->count < PROBLEMS_MAX)
-		return list->count;
-	return nown >= PROBLEMS_MAX / 2 ? oldest_own : PROBLEMS_MAX - 1;
+	return list->count < PROBLEMS_MAX ? list->count : find_evicted(list);
 }
 
 bool

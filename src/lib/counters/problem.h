@@ -61,7 +61,8 @@ void problem_add_reason(
 void problem_encode(const struct problem *problem, struct stats_frame *frame);
 /*
  * Adds a FRAME_PROBLEM from a worker with this configuration to the list, at
- * Unix time now_s. A repetition replaces the earlier entry. Returns false, and
+ * Unix time now_s. A repetition replaces the earlier entry. If the list is
+ * full, the key with the most entries loses its oldest. Returns false, and
  * changes nothing, if the frame is invalid.
  */
 bool problem_list_add(struct problem_list *list,

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "lib/base/mono.h"
+#include "lib/base/share.h"
 #include "lib/net/sock.h"
 #include "lib/request/failure.h"
 #include "worker/frontend/request_log.h"
@@ -13,6 +14,8 @@
 #define EARLY_INTERVAL_US 100000 /* between reports caused by requests */
 #define RETRY_US 50000 /* after the pipe was full */
 #define PROBLEM_RETRY_US 10000000 /* a repetition within this is a retry */
+/* One key gets half of the ring, which is enough to fill the parent's list. */
+#define PROBLEM_RING_SIZE (2 * PROBLEMS_MAX)
 
 /* All keys together may have a burst of failed updates, and then one per
  * interval. Each has an equal share, but a minimum burst. */
@@ -49,7 +52,7 @@ worker_stats_init(struct worker_stats *stats, const struct conf *conf,
 	    calloc(conf->nclients, sizeof(*stats->is_key_changed));
 	stats->problem_rates =
 	    calloc(conf->nclients, sizeof(*stats->problem_rates));
-	stats->problems = calloc(PROBLEMS_MAX, sizeof(*stats->problems));
+	stats->problems = calloc(PROBLEM_RING_SIZE, sizeof(*stats->problems));
 	add_block(stats, BLOCK_WORKER, 0);
 	add_block(stats, BLOCK_WORKER, 1);
 	add_block(stats, BLOCK_RESPONSES, 0);
@@ -150,11 +153,15 @@ send_problems(struct worker_stats *stats)
 	struct stats_frame frame;
 
 	for (; stats->nproblems > 0; stats->nproblems--) {
-		problem_encode(&stats->problems[stats->first_problem], &frame);
+		const struct problem *problem =
+		    &stats->problems[stats->first_problem];
+
+		problem_encode(problem, &frame);
 		if (!worker_stats_write(stats, &frame))
 			return false;
+		stats->problem_rates[problem->key].nqueued--;
 		stats->first_problem =
-		    (stats->first_problem + 1) % PROBLEMS_MAX;
+		    (stats->first_problem + 1) % PROBLEM_RING_SIZE;
 	}
 	return true;
 }
@@ -163,15 +170,18 @@ static void
 report_problem(struct worker_stats *stats, struct problem_rate *rate,
     const struct problem *problem)
 {
-	size_t end = (stats->first_problem + stats->nproblems) % PROBLEMS_MAX;
+	size_t end =
+	    (stats->first_problem + stats->nproblems) % PROBLEM_RING_SIZE;
+	size_t unused = PROBLEM_RING_SIZE - stats->nproblems;
 
-	if (stats->nproblems == PROBLEMS_MAX ||
+	if (!share_allows(rate->nqueued, 1, unused) ||
 	    !charge_problem(stats, &report_limit, &rate->report_empty_us)) {
 		stats->worker.count[STAT_PROBLEM_DROPPED]++;
 		return;
 	}
 	stats->problems[end] = *problem;
 	stats->nproblems++;
+	rate->nqueued++;
 	(void)send_problems(stats);
 }
 

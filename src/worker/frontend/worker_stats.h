@@ -29,6 +29,7 @@ struct report_block {
 struct problem_rate {
 	uint64_t log_empty_us, report_empty_us; /* of its two leaky buckets */
 	unsigned nsuppressed; /* lines of the log */
+	size_t nqueued; /* its entries in worker_stats.problems */
 	struct problem last; /* to recognise a retry */
 	uint64_t last_us;
 };
@@ -45,7 +46,7 @@ struct worker_stats {
 	struct missed_updates missed[CONF_TARGETS_MAX]; /* not yet reported */
 	struct log_rate rates[STAT_COUNT]; /* log rate limit per cause */
 	struct problem_rate *problem_rates; /* by key */
-	/* A ring of PROBLEMS_MAX problems that the parent does not have yet. */
+	/* A ring of the problems that the parent does not have yet. */
 	struct problem *problems;
 	size_t first_problem, nproblems;
 

@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Why a host has no name: the log, the recent problems and "lookup"."""
 import json
+import os
+import signal
 import subprocess
 import time
 
@@ -179,6 +181,30 @@ def test_every_host_of_an_outage_is_known_until_the_list_overflows(rig):
     assert "knows of no failed update" in look_up(daemon, "other", 1)
     fail(range(200, 800))
     eventually(lambda: "has overflowed" in look_up(daemon, "h0", 1), True)
+
+
+def test_failures_of_one_key_do_not_displace_those_of_another(rig):
+    noisy = random_key("noisy.")
+    daemon, _ = rig.quick_start("knot", workers=1, keys=(
+        CLIENT_KEY, noisy.config(names=[f"a.{FORWARD}"])))
+
+    def ask_for(name):
+        assert daemon.send(*renew(name, name)) == "NXRRSET"
+    ask_for("www")
+    os.kill(daemon.pid, signal.SIGSTOP)  # so that the worker's queue fills too
+    try:
+        with daemon.tcp_client() as client:
+            client.pipeline([wire.sign(wire.message(
+                [wire.address(f"h{n}.{FORWARD}")], zone=FORWARD), noisy)
+                for n in range(2000)])
+        ask_for("mail")
+    finally:
+        os.kill(daemon.pid, signal.SIGCONT)
+    eventually(lambda: [row["name"] for row in problems(daemon)
+                        if row["key"] == CLIENT_KEY.name],
+               [f"mail.{FORWARD}", f"www.{FORWARD}"])
+    for name in "www", "mail":
+        assert verdict(daemon, name) == "taken_by_static_record"
 
 
 def test_edit_that_is_not_copied_yet_advises_wait(rig):
