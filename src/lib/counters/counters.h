@@ -105,14 +105,18 @@ enum cause_flag {
 	    "\"ddns-muxctl probe\"") \
 	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers have confirmed it); " \
-	    "run \"ddns-muxctl probe\", and check timeout_ms") \
+	    "run \"ddns-muxctl probe\"") \
+	X(TARGET_SLOW, "target_slow", UPDATE_ERRORS, 0, \
+	    "update failed (too slow, or not responding); check the " \
+	    "load and the network, or raise timeout_ms and " \
+	    "client_deadline_ms") \
 	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, 0, \
 	    "update not forwarded (a name server is down); " \
 	    "to continue without it, " \
 	    "disable it or set require_confirmation = \"available\"") \
 	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, 0, \
-	    "update not forwarded (too few name servers are up); " \
-	    "start them") \
+	    "update not forwarded (too few name servers respond); " \
+	    "start them, or if they are slow, raise timeout_ms") \
 	X(EXPIRED, "expired", UPDATE_ERRORS, 0, \
 	    "update failed (timed out in the queue); " \
 	    "check the latency of the servers, or raise client_deadline_ms " \

@@ -1,6 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/target/aggregate.h"
 
+#include "lib/counters/counters.h"
+
 /*
  * RCODE precedence per kind: the first entry that any target returned wins. For
  * example, if one target returns YXDOMAIN to an Add, kea-dhcp-ddns receives it
@@ -59,6 +61,13 @@ aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
 			targets_add(&matching, t);
 	}
 	return matching;
+}
+
+bool
+aggregate_is_timeout(const struct outcome *outcome)
+{
+	return outcome->cause == TSTAT_TIMEOUT ||
+	       outcome->cause == TSTAT_OVERLOADED;
 }
 
 static bool

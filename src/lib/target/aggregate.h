@@ -47,5 +47,8 @@ target_set aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
  */
 enum rcode aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], target_set targets);
+/* Returns whether a request has run out of time, at its target or while it was
+ * waiting to be sent there. */
+bool aggregate_is_timeout(const struct outcome *outcome);
 
 #endif

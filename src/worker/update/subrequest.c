@@ -261,6 +261,8 @@ subrequest_store_read(const struct subrequest_pool *pool,
 		txn_store_response(&update->txn, subrequest->name, t,
 		    message_of(pool, subrequest)->buf, result->response_len);
 		update->targets[t].nread++;
+		if (aggregate_is_timeout(&result->outcome))
+			targets_add(&update->slow, t);
 	}
 	count_read_result(update, t);
 }

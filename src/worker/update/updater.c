@@ -109,6 +109,7 @@ set_state(struct updater *updater, struct update *update,
 		update->were_down =
 		    targets_without(update->req->targets, targets);
 		update->hinted = sync_hinted(update->zone);
+		update->slow = TARGETS_EMPTY;
 		update->has_grace = false;
 		TARGETS_FOREACH (t, targets) {
 			struct update_target *target = &update->targets[t];
@@ -534,6 +535,10 @@ end_read(struct updater *updater, struct update *update)
 	txn_find_holders(
 	    txn, read, update->req->targets & updater->enabled, &known);
 	updater_miss_report_read(update, read);
+	update->slow |=
+	    targets_without(updater_find_at(update, PROGRESS_SENT) |
+				updater_find_at(update, PROGRESS_TO_SEND),
+		read | txn->failed);
 	update->applied |= txn->applied;
 	view.behind = sync_behind(update->zone);
 	view.may_wait =

@@ -63,6 +63,9 @@ struct update {
 	enum update_state state;
 	struct fanout fanout; /* results of the last UPDATE that was sent */
 	target_set applied; /* targets known to have applied the update */
+	/* Targets at which a query of the last read has timed out, or which
+	 * the read has stopped waiting for. */
+	target_set slow;
 	enum rcode rcode;
 	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */

@@ -218,6 +218,21 @@ def test_names_that_a_server_rejects_are_not_critical(rig):
     check(daemon, "OK")
 
 
+@pytest.mark.parametrize("zone", ZONES, ids=["synced", "plain"])
+def test_failure_says_that_the_servers_are_slow(rig, zone):
+    daemon, *_ = rig.start("knot", "knot", timeout_ms=500)
+    for link in daemon.links.values():
+        link.delay_s = 0.7
+    assert daemon.send("add a 60 TXT a", zone=zone) == "SERVFAIL"
+    daemon.wait_log(rf"name=a\.{zone}: .*slow.*raise timeout_ms")
+    wait_down(daemon, *rig.servers)
+    assert daemon.send("add b 60 TXT b", zone=zone) == "SERVFAIL"
+    daemon.wait_log(rf"name=b\.{zone}: .*slow.*raise timeout_ms")
+    daemon.timeout = {"timeout_ms": 10000}
+    daemon.reload()
+    assert daemon.send("add b 60 TXT b", zone=zone) == "NOERROR"
+
+
 def test_replays_of_a_stranger_are_not_critical(rig):
     daemon, _ = rig.quick_start("knot")
     updates = [wire.message([wire.address(f"{label}.{FORWARD}")], zone=FORWARD)

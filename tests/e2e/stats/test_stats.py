@@ -259,7 +259,7 @@ def test_mismatched_and_missing_responses_are_counted(start, targets, stats):
     assert stats.plain() == dict(
         received_udp=3, accepted=3, responses=1, no_response=2,
         rcode_mismatch=1, partially_applied=2, applied_unconfirmed=1,
-        prerequisite_failed=1, unconfirmed=2)
+        prerequisite_failed=1, unconfirmed=1, target_slow=1)
     assert stats.rcodes() == dict(YXDOMAIN=1)
     assert stats.plain(key=KEY) == dict(
         prereq_failed=1, no_response=2)

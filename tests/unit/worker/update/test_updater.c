@@ -510,6 +510,40 @@ test_refused_version_is_not_remembered(void **state)
 	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
 }
 
+static void
+test_read_notes_the_slow_targets(void **state)
+{
+	static const struct {
+		enum target_counter cause;
+		bool is_slow;
+	} rows[] = {{TSTAT_TIMEOUT, true}, {TSTAT_OVERLOADED, true},
+	    {TSTAT_CONNECT_FAILED, false}};
+	struct update *update;
+	size_t i;
+
+	(void)state;
+	usable = targets_only(A);
+	for (i = 0; i < NELEM(rows); i++) {
+		struct target_result result = {
+		    .outcome = {.class = OUTCOME_FAILED,
+			.cause = (uint16_t)rows[i].cause}};
+
+		update = submit(ADD);
+		while (count_jobs(A) > 0) {
+			result.job_id = take_job(A).job_id;
+			updater_result(updater, A, &result);
+		}
+		run_after(0);
+		assert_int_equal(
+		    update->slow, rows[i].is_slow ? usable : TARGETS_EMPTY);
+	}
+	usable = BOTH;
+	update = submit(ADD);
+	answer_read(A, no_stamp);
+	run_after(GRACE_US);
+	assert_int_equal(update->slow, targets_only(B));
+}
+
 /* Retries */
 
 static void
@@ -575,6 +609,7 @@ main(void)
 	    TEST(test_retry_does_not_expire_before_its_original),
 	    TEST(test_first_read_outlasts_the_deadline),
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
+	    TEST(test_read_notes_the_slow_targets),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
 	    TEST(test_refused_version_is_not_remembered),
 	    TEST(test_differing_rejections_end_a_replacement),
