@@ -235,6 +235,31 @@ monitor_note_update(struct monitor *monitor, const struct name *name,
 	request_probe(monitor, zone, failed);
 }
 
+void
+monitor_test_zone(
+    struct monitor *monitor, const struct name *name, target_set targets)
+{
+	struct zone_health *zone = zone_health_find(&monitor->zones, name);
+
+	if (zone == NULL || !zone->is_synced)
+		return;
+	zone->to_write |= targets;
+	request_probe(monitor, zone, targets);
+}
+
+void
+monitor_test_all_zones(struct monitor *monitor, target_set targets)
+{
+	size_t i;
+
+	for (i = 0; i < monitor->zones.count; i++) {
+		struct zone_health *zone = &monitor->zones.zones[i];
+
+		zone->to_write |= select_synced(zone) & targets;
+	}
+	monitor_request_check(monitor, targets);
+}
+
 /* The zones come first, so that they are known when a round has ended. */
 void
 monitor_report(struct monitor *monitor,
@@ -441,13 +466,15 @@ run_check(struct monitor *monitor, size_t t, uint64_t now_us)
 {
 	struct monitor_target *monitored = &monitor->states[t];
 	bool has_work = monitored->needs_round || monitored->needs_check;
+	uint64_t due_us =
+	    mono_max(monitored->check_us, monitored->pause_end_us);
 	struct zone_health *zone;
 
 	if (!has_work || monitor->jobs[FIRST_CHECK + t].is_busy ||
 	    targets_contain(monitor->unreachable, t))
 		return MONO_NEVER;
-	if (now_us < monitored->check_us)
-		return monitored->check_us;
+	if (now_us < due_us)
+		return due_us;
 	if (monitored->needs_round) {
 		monitored->needs_round = false;
 		monitored->round_us = now_us;
@@ -479,6 +506,23 @@ continue_round(struct monitor *monitor, size_t t, uint64_t now_us)
 }
 
 static void
+end_write_test(
+    struct monitor *monitor, const struct monitor_job *job, uint64_t now_us)
+{
+	size_t t = job->result.target;
+
+	/*
+	 * PowerDNS closes the connection if it cannot write, and a lost
+	 * connection requests a round. Without a pause, each failed test would
+	 * start the next, and keep interrupting the other requests.
+	 */
+	if (probe_has_failed_write(job->result.steps))
+		monitor->states[t].pause_end_us = now_us + CHECK_US;
+	else
+		targets_remove(&job->zone->to_write, t);
+}
+
+static void
 end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 {
 	size_t t = job->result.target;
@@ -495,6 +539,8 @@ end_check(struct monitor *monitor, struct monitor_job *job, uint64_t now_us)
 	if (job->zone != NULL) {
 		bool was_refusing = targets_contain(job->zone->refusing, t);
 
+		if (job->result.steps[PROBE_WRITE].is_done)
+			end_write_test(monitor, job, now_us);
 		store_probe(monitor, job->zone, &job->result);
 		has_changed =
 		    targets_contain(job->zone->refusing, t) != was_refusing;
@@ -530,8 +576,11 @@ has_next_step(const struct monitor_job *job)
 	const struct probe_step *query = &job->result.steps[PROBE_QUERY];
 	const struct zone_health *zone = job->zone;
 
-	if (zone == NULL || probe_is_fatal(query) || job->step == PROBE_STAMP)
+	if (zone == NULL || probe_is_fatal(query) || job->step == PROBE_ERASE)
 		return false;
+	if (job->step == PROBE_STAMP || job->step == PROBE_WRITE)
+		return targets_contain(zone->to_write, job->result.target) &&
+		       probe_is_ok(&job->result);
 	if (job->step == PROBE_UPDATE)
 		return zone->is_synced && probe_is_ok(&job->result);
 	/* A domain gets no update, unless that helps to explain a TSIG

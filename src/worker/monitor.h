@@ -11,6 +11,10 @@
  * request. Otherwise a zone is checked after a failed update, and for as long
  * as its checks fail. A zone that is frozen delays only checks, and no polls.
  *
+ * A server with a full disk passes a check, because that changes nothing. So
+ * after a failed write, the checks of a synced zone end with a "write test",
+ * until one succeeds. Its result does not affect where updates are sent.
+ *
  *   any -> DOWN       a poll fails to connect, or the target is silent for
  *                     timeout_ms
  *   DOWN -> CHECKING  any response
@@ -48,6 +52,7 @@ struct monitor_target {
 	bool needs_round;
 	bool needs_check; /* some zone may be failing, or need a probe */
 	uint64_t poll_us, check_us; /* earliest next poll and check */
+	uint64_t pause_end_us; /* no check starts earlier, even on request */
 	/* Start of the oldest poll since the last response; MONO_NEVER:
 	 * none. */
 	uint64_t unanswered_us;
@@ -100,6 +105,11 @@ void monitor_note_result(
  */
 void monitor_note_update(struct monitor *monitor, const struct name *name,
     target_set confirmed, target_set failed);
+/* Schedules a write test of the zone name on these targets, if it is synced. */
+void monitor_test_zone(
+    struct monitor *monitor, const struct name *name, target_set targets);
+/* Schedules a write test of every synced zone on these targets. */
+void monitor_test_all_zones(struct monitor *monitor, target_set targets);
 /* Schedules a poll and a round of checks of these targets, which may have
  * restarted. */
 void monitor_request_check(struct monitor *monitor, target_set targets);

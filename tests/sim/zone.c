@@ -72,6 +72,8 @@ zone_init(void)
 		prepend(&names[WWW], "www", &names[APEX]);
 		prepend(&names[WILDCARD], "*", &names[APEX]);
 		prepend(&names[MARKER], "_ddns-mux", &names[APEX]);
+		prepend(&names[TEST_STAMP], "000000000000000000000000",
+		    &names[MARKER]);
 		for (i = 0; i < NAMES; i++) {
 			hash_label(&names[i], text);
 			prepend(&names[STAMPS + i], text, &names[MARKER]);
@@ -211,6 +213,7 @@ zone_delete_stamps(struct zone *z)
 
 	for (name = 0; name < NAMES; name++)
 		set_stamp(&z->nodes[name], &absent);
+	z->test_stamp = absent;
 }
 
 bool
@@ -228,6 +231,8 @@ metadata(const struct zone *z, unsigned name, unsigned rrset)
 		return &z->marker;
 	if (name < MARKER && (rrset == RRSET_CNAME || rrset == RRSET_ANY))
 		return &z->nodes[name - STAMPS].stamp;
+	if (name == TEST_STAMP && (rrset == RRSET_CNAME || rrset == RRSET_ANY))
+		return &z->test_stamp;
 	return &absent;
 }
 
@@ -391,6 +396,8 @@ exists(const struct zone *z, unsigned name)
 
 	if (name < NAMES)
 		return name == APEX || types_at(&z->nodes[name]) != 0;
+	if (name == MARKER && z->test_stamp.len > 0)
+		return true;
 	for (i = 0; i < NAMES && name == MARKER; i++) {
 		if (z->nodes[i].stamp.len > 0)
 			return true;
@@ -569,6 +576,8 @@ change_metadata(
 	}
 	if (rr->name == MARKER)
 		set_marker(z, rdata);
+	else if (rr->name == TEST_STAMP)
+		z->test_stamp = *rdata;
 	else
 		set_stamp(&z->nodes[rr->name - STAMPS], rdata);
 }
@@ -616,7 +625,8 @@ is_unchanged(const struct zone *a, const struct zone *b)
 		if (!zone_nodes_eq(&a->nodes[i], &b->nodes[i]))
 			return false;
 	}
-	return is_identical(&a->marker, &b->marker);
+	return is_identical(&a->marker, &b->marker) &&
+	       is_identical(&a->test_stamp, &b->test_stamp);
 }
 
 static void

@@ -24,6 +24,7 @@ enum {
 	NAMES,
 	STAMPS = NAMES, /* plus the name that is stamped */
 	MARKER = STAMPS + NAMES,
+	TEST_STAMP, /* of the monitor's write test */
 	UNKNOWN /* any other name of the zone; it never exists */
 };
 
@@ -63,6 +64,7 @@ struct zone_node {
 struct zone {
 	uint32_t serial;
 	struct name marker; /* RDATA; length 0 if absent */
+	struct name test_stamp; /* RDATA; length 0 if absent */
 	uint64_t lineage, synced, purged;
 	bool has_right; /* the marker ends with " edits" */
 	struct zone_node nodes[NAMES];

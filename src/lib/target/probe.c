@@ -268,13 +268,26 @@ has_invalid_stamp(const struct probe_result *result)
 	return step->has_response && !probe_is_valid(step);
 }
 
+static bool
+is_applied(const struct probe_step *step)
+{
+	return probe_is_valid(step) && step->rcode == RCODE_NOERROR;
+}
+
+bool
+probe_has_failed_write(const struct probe_step steps[PROBE_STEPS])
+{
+	return (steps[PROBE_WRITE].is_done &&
+		   !is_applied(&steps[PROBE_WRITE])) ||
+	       (steps[PROBE_ERASE].is_done && !is_applied(&steps[PROBE_ERASE]));
+}
+
 bool
 probe_is_ok(const struct probe_result *result)
 {
-	const struct probe_step *step = &result->steps[PROBE_UPDATE];
-
-	return probe_is_valid(step) && step->rcode == RCODE_NOERROR &&
-	       !has_invalid_stamp(result);
+	return is_applied(&result->steps[PROBE_UPDATE]) &&
+	       !has_invalid_stamp(result) &&
+	       !probe_has_failed_write(result->steps);
 }
 
 bool
@@ -295,6 +308,9 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 		return "no zone is known yet; specify one";
 	if (probe_is_ok(result))
 		return "OK: updates are accepted";
+	if (probe_has_failed_write(result->steps))
+		return "cannot store updates: check the server's log and its "
+		       "free disk space";
 	if (has_invalid_stamp(result))
 		return "queries for bookkeeping records fail; run "
 		       "\"ddns-muxctl probe\"";

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Probes: builds requests that test a target without changing it, and turns the
- * responses into a diagnosis (RFC 1035 4.1, RFC 2136 2.4.4).
+ * Probes: builds requests that test a target without changing its data, and
+ * turns the responses into a diagnosis (RFC 1035 4.1, RFC 2136 2.4.4).
  * Ownership: the caller; a struct probe must not move while in flight.
  * Threads: any.
  */
@@ -22,12 +22,15 @@ enum probe_kind {
 	PROBE_QUERY, /* the zone's SOA */
 	PROBE_UPDATE, /* only a prerequisite: the apex is in use */
 	PROBE_STAMP, /* in a synced zone: a query for a stamp that is absent */
+	/* The write test (worker/monitor.h), only in a synced zone. */
+	PROBE_WRITE, /* adds a stamp that belongs to no name */
+	PROBE_ERASE, /* deletes that stamp */
 	PROBE_STEPS
 };
 
 /* Maximum probe length in octets: the zone section and two short RRs without
- * RDATA. */
-#define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 64)
+ * RDATA, or one stamp. */
+#define PROBE_LEN_MAX (DNS_HEADER_LEN + NAME_LEN_MAX + 4 + 96)
 
 /* The message of one step of a probe. */
 struct probe {
@@ -112,8 +115,11 @@ bool probe_decode_result(const struct stats_frame *frame, size_t ntargets,
 #define PROBE_TEXT_MAX 256
 
 /* Returns whether a probe's update received an authenticated NOERROR response,
- * and no later step an invalid one. */
+ * no later step an invalid one, and no write test has failed. */
 bool probe_is_ok(const struct probe_result *result);
+/* Returns whether a probe's PROBE_WRITE or PROBE_ERASE was sent, and has not
+ * received an authenticated NOERROR response. */
+bool probe_has_failed_write(const struct probe_step steps[PROBE_STEPS]);
 /* Returns whether a probe's update received an authenticated REFUSED
  * response. */
 bool probe_is_refused(const struct probe_result *result);

@@ -25,8 +25,8 @@
  * absent has no target in common with present or refusing, and rejecting_key is
  * a subset of refusing. A refusing target may be present or not: a probe that
  * does not show whether the zone exists leaves present as it was. The targets
- * of a synced zone start as present. to_probe and unreported are independent of
- * the other sets.
+ * of a synced zone start as present. The sets for the worker's use are
+ * independent of the others.
  */
 struct zone_health {
 	struct name name; /* in lower case */
@@ -40,6 +40,7 @@ struct zone_health {
 
 	/* For the worker's use. */
 	target_set to_probe; /* targets that need another probe */
+	target_set to_write; /* targets that have yet to pass a write test */
 	target_set unreported; /* targets whose last probe the parent lacks */
 };
 

@@ -354,10 +354,12 @@ generation_send_settings(
     struct generation *generation, const struct live_settings *live)
 {
 	target_set disabled = generation->live_settings.disabled;
+	target_set unwritable = generation->live_settings.unwritable;
 	size_t i;
 
 	generation->live_settings = *live;
 	generation->live_settings.disabled = disabled;
+	generation->live_settings.unwritable = unwritable;
 	generation->live_settings.may_serve =
 	    generation->state == GENERATION_SERVING;
 	for (i = 0; i < generation->conf->workers; i++)

@@ -100,8 +100,9 @@ bool generation_is_quiescent(const struct generation *generation);
 uint64_t generation_tick(struct generation *generation);
 /*
  * Applies live to current and future workers, and sends them the targets'
- * addresses. live->disabled and live->may_serve are ignored, because each
- * generation has its own. If a pipe is full, generation_tick() retries.
+ * addresses. live->disabled, live->unwritable and live->may_serve are ignored,
+ * because each generation has its own. If a pipe is full, generation_tick()
+ * retries.
  */
 void generation_send_settings(
     struct generation *generation, const struct live_settings *live);

@@ -191,6 +191,7 @@ count_zones(
 	size_t worker, i;
 
 	target->nrefused = target->naccepted = 0;
+	target->has_failed_write = false;
 	for (worker = 0; worker < generation->conf->workers; worker++) {
 		const struct zone_health_table *table =
 		    &generation->children[worker].zones;
@@ -198,6 +199,9 @@ count_zones(
 		for (i = 0; i < table->count; i++) {
 			const struct zone_health *zone = &table->zones[i];
 
+			if (targets_contain(zone->refusing, t) &&
+			    probe_has_failed_write(zone->steps[t]))
+				target->has_failed_write = true;
 			if (!targets_contain(zone_health_failing(zone), t))
 				target->naccepted +=
 				    targets_contain(zone->present, t);
@@ -224,6 +228,22 @@ log_refusal(const struct generation *generation, struct target_health *target)
 		    health_reason(target, buf));
 }
 
+/* Tells the workers when target t begins or ceases to fail write tests. */
+static void
+share_write_failure(
+    struct generation *generation, size_t t, const struct target_health *target)
+{
+	struct live_settings *live = &generation->live_settings;
+	target_set before = live->unwritable;
+
+	if (target->has_failed_write)
+		targets_add(&live->unwritable, t);
+	else if (health_is_serving(target->state))
+		targets_remove(&live->unwritable, t);
+	if (live->unwritable != before)
+		generation_send_settings(generation, live);
+}
+
 static void
 update_target(struct health *health, struct generation *generation, size_t i)
 {
@@ -246,6 +266,7 @@ update_target(struct health *health, struct generation *generation, size_t i)
 		health->changes++;
 	}
 	log_refusal(generation, target);
+	share_write_failure(generation, i, target);
 	resolved->need = resolver_need_of(state);
 	export_state(generation->base->targets[i].gauge, target);
 }

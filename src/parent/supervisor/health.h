@@ -47,6 +47,7 @@ struct target_health {
 	uint64_t synced_us;
 	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */
+	bool has_failed_write; /* in the last check of some zone */
 	struct probe_result refusal; /* the check of the first refused zone */
 	/* The status page adds the samples. They are kept here so that they
 	 * follow the target across a reload. */
@@ -68,9 +69,9 @@ struct health {
 /*
  * Updates the states from the reports of the current generation, and logs the
  * start and the end of each outage. Passes the states on to the generation's
- * resolver and gauges. Unless must_read_zones, the states of the synced zones
- * are read at most once per second, because each frame from a worker leads to a
- * call.
+ * resolver, workers and gauges. Unless must_read_zones, the states of the
+ * synced zones are read at most once per second, because each frame from a
+ * worker leads to a call.
  */
 void health_tick(
     struct health *health, struct generation *generation, bool must_read_zones);

@@ -91,19 +91,22 @@ end_reload(struct supervisor *supervisor, bool is_ok)
 
 /* Matches targets by name, because a reload may change their indexes. */
 static void
-inherit_disabled(
+inherit_target_sets(
     struct generation *generation, const struct generation *previous)
 {
 	const struct conf_target *targets = previous->conf->targets, *same;
-	size_t i;
+	size_t i, old;
 
 	for (i = 0; i < generation->conf->ntargets; i++) {
 		same = conf_find_target(
 		    previous->conf, generation->conf->targets[i].name);
-		if (same != NULL &&
-		    targets_contain(previous->live_settings.disabled,
-			(size_t)(same - targets)))
+		if (same == NULL)
+			continue;
+		old = (size_t)(same - targets);
+		if (targets_contain(previous->live_settings.disabled, old))
 			targets_add(&generation->live_settings.disabled, i);
+		if (targets_contain(previous->live_settings.unwritable, old))
+			targets_add(&generation->live_settings.unwritable, i);
 	}
 }
 
@@ -129,7 +132,7 @@ reload(struct supervisor *supervisor)
 		generation = generation_new(
 		    &supervisor->env, conf, &supervisor->current->listen);
 	if (generation != NULL) {
-		inherit_disabled(generation, supervisor->current);
+		inherit_target_sets(generation, supervisor->current);
 		resolver_inherit(
 		    &generation->resolver, &supervisor->current->resolver);
 	}

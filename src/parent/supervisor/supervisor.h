@@ -40,7 +40,7 @@ struct supervisor {
 	struct generation_env env;
 	struct generation *current; /* NULL until the first one is ready */
 	struct health health; /* of the current generation's targets */
-	struct live_settings live_settings; /* .disabled is unused */
+	struct live_settings live_settings; /* its sets are unused */
 	enum log_level min_level; /* log_level cannot lower the level further */
 	struct reload reload;
 	uint64_t start_us;

@@ -10,6 +10,7 @@
 #define MARKER_PREFIX "ddns-mux1"
 #define MARKER_EDITS " edits"
 #define MARKER_SIZE 128 /* bytes for the RDATA and a NUL */
+#define WRITE_TEST_VERSION 2 /* the lowest ordinary version */
 
 static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
 
@@ -271,6 +272,20 @@ metadata_parse_request(const uint8_t *data, size_t len, struct request *request)
 	(void)msg_parse(data, len, &request->msg);
 }
 
+/* Adds the record of a PROBE_WRITE or PROBE_ERASE. */
+static void
+add_write_test(
+    struct builder *builder, enum probe_kind kind, const struct name *zone)
+{
+	struct stamp stamp = {.count = 0};
+	struct name_hash hash;
+
+	memset(hash.label, '0', sizeof(hash.label));
+	if (kind == PROBE_WRITE)
+		(void)version_raise(&stamp, TYPE_ANY, WRITE_TEST_VERSION);
+	metadata_add_stamp(builder, MSG_UPDATE, zone, &hash, &stamp);
+}
+
 void
 metadata_build_probe(
     struct probe *probe, enum probe_kind kind, const struct name *zone)
@@ -282,6 +297,9 @@ metadata_build_probe(
 	if (kind == PROBE_UPDATE) {
 		builder_init(&builder, buf, OPCODE_UPDATE, zone, TYPE_SOA);
 		metadata_add_permission_check(&builder, zone);
+	} else if (kind == PROBE_WRITE || kind == PROBE_ERASE) {
+		builder_init(&builder, buf, OPCODE_UPDATE, zone, TYPE_SOA);
+		add_write_test(&builder, kind, zone);
 	} else {
 		builder_init(&builder, buf, OPCODE_QUERY, &owner, TYPE_CNAME);
 	}

@@ -71,8 +71,12 @@ bool metadata_end_request(struct builder *builder, struct request *request);
  * metadata_end_request() has produced earlier. *request points into data. */
 void metadata_parse_request(
     const uint8_t *data, size_t len, struct request *request);
-/* Builds a PROBE_UPDATE or PROBE_STAMP for a synced zone. The update changes
- * nothing, but needs the permission to write markers and stamps. */
+/*
+ * Builds any step of a probe of a synced zone, except PROBE_QUERY. PROBE_UPDATE
+ * changes nothing, but needs the permission to write markers and stamps. At
+ * least one of PROBE_WRITE and PROBE_ERASE changes the zone (doc/design/SYNC.md
+ * 4).
+ */
 void metadata_build_probe(
     struct probe *probe, enum probe_kind kind, const struct name *zone);
 

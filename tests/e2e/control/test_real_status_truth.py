@@ -3,6 +3,7 @@
 import json
 import random
 import re
+import resource
 
 import pytest
 
@@ -12,7 +13,8 @@ import wire
 from servers import FORWARD, REVERSE4, random_key
 from shim import fixture_library, fixture_shim  # noqa: F401
 from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, STATIC, Daemon,
-                      claim, eventually, fixture_rig, reconfigure)
+                      claim, data, eventually, fixture_rig, reconfigure, serial,
+                      stamps)
 
 assert fixture_rig
 ZONES = [FORWARD, REVERSE4]
@@ -39,8 +41,7 @@ def check(daemon, state, zones_by_key=None):
 
     found = status_check.check(
         read, lambda key, zone: daemon.send(
-            f"delete {status_check.LABEL} TXT", zone=zone,
-            key=keys[key]) == "NOERROR",
+            *status_check.change(), zone=zone, key=keys[key]) == "NOERROR",
         [(key.name, zone) for key, zones in zones_by_key.items()
          for zone in zones], state)
     assert f"\nddns_mux_down {state == 'down':d}\n" in forms["metrics"]
@@ -216,6 +217,71 @@ def test_names_that_a_server_rejects_are_not_critical(rig):
         assert daemon.send(*claim(name, name)) == "REFUSED"
     eventually(lambda: report(daemon)["keys"][0]["failed"], 2)
     check(daemon, "OK")
+
+
+def add_with_disk(rig, kind):
+    """Adds a server that survives set_disk_full()."""
+    server = rig.add(kind)
+    command = ["sh", "-c", 'trap "" XFSZ; exec "$@"', "sh", *server.command()]
+    with server.stopped():
+        server.command = lambda: command
+    return server
+
+
+def set_disk_full(server, is_full):
+    """The servers respond as on a full file system: PowerDNS closes the
+    connection, and BIND and Knot return SERVFAIL. Unlike there, not even the
+    rest of a file's last block can be written."""
+    _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
+    resource.prlimit(server.process.pid, resource.RLIMIT_FSIZE,
+                     (0 if is_full else hard, hard))
+
+
+@pytest.mark.parametrize("kind, workers", zip(KINDS, [1, 2, 3]))
+def test_servers_that_cannot_write_are_critical(rig, kind, workers):
+    servers = [add_with_disk(rig, kind) for _ in range(2)]
+    daemon, *_ = rig.quick_start(workers=workers, **mux.NO_DEADLINE)
+    with rig.unchanged(lambda server: data(server) | stamps(server)):
+        for server in servers:
+            set_disk_full(server, True)
+        assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+        eventually(lambda: "free disk space" in " ".join(
+            daemon.ctl("status", status=None).split()), True)
+        check(daemon, "down")
+        daemon.reload()
+        check(daemon, "down")
+        for server in servers:
+            set_disk_full(server, False)
+        eventually(lambda: report(daemon)["state"], "OK")
+        daemon.wait()
+    check(daemon, "OK")
+
+
+def test_server_that_could_not_write_still_gets_updates(rig):
+    full, freed = (add_with_disk(rig, kind) for kind in ("pdns", "knot"))
+    daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
+    set_disk_full(full, True)
+    set_disk_full(freed, True)
+    assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+    check(daemon, "down")
+    set_disk_full(freed, False)
+    daemon.update(*claim("laptop", "a"))
+    check(daemon, "degraded")
+
+
+def test_record_that_no_server_can_store_is_not_critical(rig):
+    daemon, *servers = rig.quick_start("bind", "bind", **mux.NO_DEADLINE)
+    for server in servers:
+        reconfigure(server, "primary;", "primary; max-records 50;")
+    daemon.wait()
+    mark, before = daemon.mark(), serial(servers[0])
+    for name in "tv", "radio":
+        assert daemon.send(*(f"add {name} 60 A 192.0.2.{n}"
+                             for n in range(50))) == "SERVFAIL"
+    eventually(lambda: serial(servers[0]) > before, True)  # the write test
+    daemon.wait()
+    check(daemon, "OK")
+    assert not daemon.log.find("refusing", mark)
 
 
 @pytest.mark.parametrize("zone", ZONES, ids=["synced", "plain"])

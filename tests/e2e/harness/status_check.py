@@ -3,12 +3,20 @@
 update for each key and zone. The order matters, because an update can correct a
 wrong status."""
 import concurrent.futures
+import itertools
 import time
 
 from client import TIMEOUT_S
 
 LABEL = "status-check"  # of the name that is updated
 POLL_S = 0.1
+_numbers = itertools.count()
+
+
+def change():
+    """Returns an update that a server has to store, for servers.make_update().
+    A server with a full disk confirms any update that changes nothing."""
+    return f"delete {LABEL} TXT", f"add {LABEL} 60 TXT {next(_numbers)}"
 
 
 def disagreement(report, results):
