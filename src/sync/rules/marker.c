@@ -232,9 +232,9 @@ marker_checkpoint(const struct marker *markers, target_set targets,
 		struct marker own = markers[t];
 
 		/*
-		 * The source keeps its flag, and a copy that is in
-		 * conflict keeps its nonce. If that counted as a difference,
-		 * the markers would never advance, and no stamp would expire.
+		 * The source keeps its flag, and a copy that is in conflict
+		 * keeps its nonce. If that counted as a difference, the markers
+		 * would never advance, and no stamp would expire.
 		 * Test: test_markers, "due, a nonce is left".
 		 */
 		own.has_edit_right = false;
