@@ -338,7 +338,14 @@ sync_zone(struct session *session, const struct name *zone,
 
 		status = attempt(&fresh, run.ncomparisons < ATTEMPTS);
 		run.plan.start_version = fresh.plan.start_version;
-		run.plan.previous = fresh.plan.planned;
+		/*
+		 * The source gets an update while the operator reads the first
+		 * plan, and our guard fails. No daemon may be running to copy
+		 * that name, so the second comparison leaves nothing out.
+		 * Test: test_update_that_one_target_got_meanwhile_survives.
+		 */
+		if (run.ncomparisons > 0)
+			run.plan.previous = fresh.plan.planned;
 		diff_free(&fresh.diff);
 		if (run.plan.is_synced && !options->is_dry_run)
 			ctl_client_notify(
