@@ -210,7 +210,11 @@ class Adoption:
         assert not self.our_rights()
         for address in NS1, NS2, NS3:
             self.wait_for_leases(address)
-            assert "_ddns-mux" not in str(records(self.site, address))
+        assert "_ddns-mux" not in str(records(self.site, NS1))
+        # The secondaries get the deletions by transfer.
+        eventually(lambda: {record for address in (NS2, NS3)
+                            for record in records(self.site, address)
+                            if "_ddns-mux" in str(record)}, set())
 
 
 @contextlib.contextmanager

@@ -55,6 +55,10 @@ class Site:
     def everything(self):
         return [server.axfr(self.zone) for server in self.servers.values()]
 
+    def wait_for_conflict(self):
+        """The pass that finds it writes a nonce into each marker."""
+        self.daemon.ctl("wait", status=1)
+
     def stamp_owner(self, host):
         return stamp_owner(f"{host}.{self.zone}")
 
@@ -129,6 +133,8 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
               "add ttl 70 TXT x", "add sub 60 NS ns.sub",
               "add ns.sub 60 A 192.0.2.3")
     site.edit("knot", "add b 70 CNAME a", "add ttl 80 TXT x", "add @ 60 TXT x")
+    if is_synced:
+        site.wait_for_conflict()
     before = site.everything()
     lost = set().union(*map(site.data, MIXED)) - site.data(source)
     plan = site.sync(source, "--dry-run", status=1).stdout
@@ -277,6 +283,7 @@ def test_daemon_verifies_at_once(make_site):
 def test_nothing_is_written_without_confirmation(make_site):
     site = make_site()
     site.edit("bind", "add a 60 A 192.0.2.1")
+    site.wait_for_conflict()
     before = site.everything()
     assert "--yes" in site.sync("pdns", status=1).stderr
     for answer in ("n", ""):
@@ -288,6 +295,7 @@ def test_nothing_is_written_without_confirmation(make_site):
 def test_update_after_the_comparison_survives(make_site):
     site = make_site()
     site.edit("bind", "add a 60 TXT manual", "add b 60 TXT manual")
+    site.wait_for_conflict()
     with site.at_prompt("pdns") as shown:
         assert site.update("delete a TXT", "add a 60 TXT new") == "NOERROR"
     assert b"pdns: 1 of 2 names\r" in shown
