@@ -276,8 +276,8 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 
 /* Sets a target's reason, and logs it after prefix if it has changed. */
 static void
-set_reason(const struct publish *publish, size_t t, const char *prefix,
-    const char *reason)
+set_reason(const struct publish *publish, size_t t, enum log_level level,
+    const char *prefix, const char *reason)
 {
 	struct sync_status *status = &publish->status[t];
 	char zone[NAME_TEXT_MAX];
@@ -289,7 +289,7 @@ set_reason(const struct publish *publish, size_t t, const char *prefix,
 	 */
 	if (reason[0] != '\0' &&
 	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
-		log_warn("zone %s: target %s: %s%s",
+		log_line(level, "zone %s: target %s: %s%s",
 		    name_text(publish->diff->zone, zone),
 		    publish->conf->targets[t].name, prefix, reason);
 	strlcpy(status->reason, reason, sizeof(status->reason));
@@ -354,7 +354,8 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
 		sbuf_add(&reason, "; until then, direct edits are not copied");
-	set_reason(publish, target, "not in sync: ", reason.text);
+	set_reason(
+	    publish, target, LEVEL_WARNING, "not in sync: ", reason.text);
 	set_state(publish, target, SYNC_FAILED);
 }
 
@@ -378,7 +379,12 @@ publish_abandoned(const struct publish *publish, size_t target)
 	 */
 	if (status->conflicts > 0)
 		return;
-	set_reason(publish, target, "",
+	/*
+	 * A busy server takes more than a second for its first transfer. The
+	 * transfer is repeated, so a warning would need no action.
+	 * Test: test_abandoned_transfer_is_no_warning.
+	 */
+	set_reason(publish, target, LEVEL_NOTICE, "",
 	    "its transfer is slow, so other zones and name servers go first; "
 	    "see the server's log if this persists");
 	set_state(publish, target, SYNC_UNVERIFIED);
@@ -446,7 +452,7 @@ publish_state(
 	 * is expected, and a text about it would be logged as a warning. */
 	if (!is_repeated && state != SYNC_BEHIND)
 		describe_edit_right(publish->plan, target, &reason);
-	set_reason(publish, target, prefix, reason.text);
+	set_reason(publish, target, LEVEL_WARNING, prefix, reason.text);
 
 	if (state == SYNC_IN_SYNC) {
 		/*

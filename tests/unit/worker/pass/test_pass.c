@@ -379,6 +379,19 @@ test_abandoned_transfer_keeps_in_sync(void **state)
 	assert_int_equal(state_of(B), SYNC_IN_SYNC);
 }
 
+static void
+test_abandoned_transfer_is_no_warning(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	restart_target(B);
+	x.copies[B].is_stalled = true;
+	request_pass();
+	assert_non_null(strstr(x.status[B].reason, "its transfer is slow"));
+	assert_int_equal(count_logged("its transfer is slow"), 0);
+}
+
 /* Edits and conflicts */
 
 static void
@@ -571,6 +584,7 @@ main(void)
 	    cmocka_unit_test(test_target_returns_during_a_pass),
 	    cmocka_unit_test(test_serial_is_raised_until_the_target_responds),
 	    cmocka_unit_test(test_abandoned_transfer_keeps_in_sync),
+	    cmocka_unit_test(test_abandoned_transfer_is_no_warning),
 	    cmocka_unit_test(test_abandoned_transfer_renews_no_conflict),
 	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
 	    cmocka_unit_test(test_edit_is_logged_when_it_has_a_version),
