@@ -142,10 +142,11 @@ static enum cmd_unmark_status
 find_and_delete(struct run *run, bool is_confirmed)
 {
 	struct session *session = run->session;
+	struct session_receiver receiver = {.receive = collect, .arg = run};
 	target_set targets = session->targets;
 	size_t t;
 
-	session_read_zone(session, collect, run);
+	session_read_zone(session, &receiver);
 	/*
 	 * A target is down, and has missed updates. If it alone kept its
 	 * marker, a daemon would later take it for the only current copy.

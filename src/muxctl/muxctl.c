@@ -168,6 +168,16 @@ send_request(const struct invocation *invocation, const char *socket)
 	return ctl_client_run(socket, request);
 }
 
+static int
+send_to_configured_socket(
+    const struct invocation *invocation, const struct conf *conf)
+{
+	if (conf->control_socket[0] == '\0')
+		return ctl_client_fail(
+		    invocation->file, "control_socket is turned off");
+	return send_request(invocation, conf->control_socket);
+}
+
 /* Reads the configuration only for -f, since not every user may read it. */
 static int
 run_request(const struct invocation *invocation)
@@ -180,11 +190,7 @@ run_request(const struct invocation *invocation)
 	conf = load_conf(invocation);
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
-	if (conf->control_socket[0] == '\0')
-		status = ctl_client_fail(
-		    invocation->file, "control_socket is turned off");
-	else
-		status = send_request(invocation, conf->control_socket);
+	status = send_to_configured_socket(invocation, conf);
 	conf_free(conf);
 	return status;
 }
@@ -210,14 +216,12 @@ run_disable(const struct invocation *invocation)
 	 * update it, and warns of the refusal.
 	 * Test: test_bind_site_keeps_working.
 	 */
-	if (conf->control_socket[0] == '\0')
-		status = ctl_client_fail(
-		    invocation->file, "control_socket is turned off");
-	else if (ctl_client_is_stopped(conf->control_socket))
+	if (conf->control_socket[0] != '\0' &&
+	    ctl_client_is_stopped(conf->control_socket))
 		status = cmd_disable_store(conf, invocation->operands[0],
 		    strcmp(invocation->command, "disable") == 0);
 	else
-		status = send_request(invocation, conf->control_socket);
+		status = send_to_configured_socket(invocation, conf);
 	conf_free(conf);
 	return status;
 }

@@ -12,6 +12,7 @@
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
 #include "lib/os/detach.h"
+#include "lib/os/disabled.h"
 #include "lib/os/pid_file.h"
 #include "lib/os/privs.h"
 #include "lib/os/sandbox.h"
@@ -19,7 +20,6 @@
 #include "lib/os/signals.h"
 #include "parent/command.h"
 #include "parent/status/status_page.h"
-#include "lib/os/disabled.h"
 #include "parent/supervisor/parent_stats.h"
 #include "parent/supervisor/supervisor.h"
 

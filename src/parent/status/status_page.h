@@ -7,8 +7,8 @@
 #ifndef PARENT_STATUS_STATUS_PAGE_H
 #define PARENT_STATUS_STATUS_PAGE_H
 
-#include "parent/status/status.h"
 #include "lib/os/out_file.h"
+#include "parent/status/status.h"
 
 /* The state of the page between writes. */
 struct status_page {

@@ -13,9 +13,9 @@
 #include "lib/base/mono.h"
 #include "lib/os/conf_reader.h"
 #include "lib/os/detach.h"
+#include "lib/os/disabled.h"
 #include "lib/os/sandbox.h"
 #include "lib/os/sd_notify.h"
-#include "lib/os/disabled.h"
 #include "parent/supervisor/parent_stats.h"
 
 static void

@@ -9,9 +9,9 @@
 #define PARENT_SUPERVISOR_SUPERVISOR_H
 
 #include "lib/base/sbuf.h"
+#include "lib/os/out_file.h"
 #include "parent/supervisor/generation.h"
 #include "parent/supervisor/health.h"
-#include "lib/os/out_file.h"
 
 #define SUPERVISOR_PFDS_MAX \
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)

@@ -478,7 +478,7 @@ is_transferring(const struct session_conn *conn)
  * expected. */
 static bool
 read_transfer(struct session *session, size_t target,
-    session_record_fn *receive, void *arg)
+    const struct session_receiver *receiver)
 {
 	struct session_conn *conn = &session->conns[target];
 	uint64_t now_s = wall_s();
@@ -491,7 +491,8 @@ read_transfer(struct session *session, size_t target,
 	       xfr_in_handle_response(&conn->xfr, msg, len, now_s)) {
 		conn->received += len;
 		while (xfr_in_next_canonical(&conn->xfr, &record)) {
-			receive(session, target, &record, arg);
+			receiver->receive(
+			    session, target, &record, receiver->arg);
 			if (!targets_contain(session->targets, target))
 				return false;
 		}
@@ -531,7 +532,7 @@ yield_if_overdue(struct session *session, target_set running, uint64_t start_us)
 
 void
 session_read_zone(
-    struct session *session, session_record_fn *receive, void *arg)
+    struct session *session, const struct session_receiver *receiver)
 {
 	uint64_t start_us = mono_us();
 	target_set running = session->targets;
@@ -548,7 +549,7 @@ session_read_zone(
 		poll_targets(
 		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
 		TARGETS_FOREACH (t, running & session->targets) {
-			if (!read_transfer(session, t, receive, arg))
+			if (!read_transfer(session, t, receiver))
 				targets_remove(&running, t);
 		}
 		/*
@@ -580,6 +581,8 @@ add_to_diff(struct session *session, size_t target, const struct record *record,
 void
 session_transfer(struct session *session, struct diff *diff)
 {
+	struct session_receiver receiver = {
+	    .receive = add_to_diff, .arg = diff};
 	size_t t;
 
 	diff->zone = session->zone;
@@ -590,7 +593,7 @@ session_transfer(struct session *session, struct diff *diff)
 	 */
 	if (!diff->is_second && diff->baseline == NULL)
 		arc4random_buf(diff->key, sizeof(diff->key));
-	session_read_zone(session, add_to_diff, diff);
+	session_read_zone(session, &receiver);
 	if (diff->is_second) {
 		diff_end_second(diff, session->targets);
 	} else if (!diff_end_first(diff, session->targets)) {

@@ -139,17 +139,21 @@ bool session_query_marker(
  * transfer is then abandoned moves to session->abandoned, without an error.
  */
 void session_transfer(struct session *session, struct diff *diff);
-/* Receives a transferred record, which is valid only during the call. It may
- * end the target's transfer with session_fail(). */
-typedef void session_record_fn(struct session *session, size_t target,
-    const struct record *record, void *arg);
+/* The destination of transferred records. */
+struct session_receiver {
+	/* The record is valid only during the call. The function may end the
+	 * target's transfer with session_fail(). */
+	void (*receive)(struct session *session, size_t target,
+	    const struct record *record, void *arg);
+	void *arg;
+};
 /*
  * Transfers the zone from session->targets in parallel (RFC 5936), and passes
- * the records of xfr_in_next_canonical() to receive, with arg. Targets fail, or
+ * the records of xfr_in_next_canonical() to the receiver. Targets fail, or
  * are abandoned, as in session_transfer().
  */
 void session_read_zone(
-    struct session *session, session_record_fn *receive, void *arg);
+    struct session *session, const struct session_receiver *receiver);
 /* Returns the serial in the last session_transfer() from one of
  * session->targets. */
 uint32_t session_transfer_serial(const struct session *session, size_t target);
