@@ -515,6 +515,7 @@ end_write_test(
 	 * PowerDNS closes the connection if it cannot write, and a lost
 	 * connection requests a round. Without a pause, each failed test would
 	 * start the next, and keep interrupting the other requests.
+	 * Test: test_failed_write_test_is_repeated_after_a_pause.
 	 */
 	if (probe_has_failed_write(job->result.steps))
 		monitor->states[t].pause_end_us = now_us + CHECK_US;

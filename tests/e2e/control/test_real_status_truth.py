@@ -4,6 +4,7 @@ import json
 import random
 import re
 import resource
+import time
 
 import pytest
 
@@ -267,6 +268,21 @@ def test_server_that_could_not_write_still_gets_updates(rig):
     set_disk_full(freed, False)
     daemon.update(*claim("laptop", "a"))
     check(daemon, "degraded")
+
+
+def test_failed_write_test_is_repeated_after_a_pause(rig):
+    """Each repetition has two updates: the permission check, and the write."""
+    pause_s, pauses = 1, 3
+    server = add_with_disk(rig, "pdns")
+    daemon, _ = rig.quick_start(workers=1, **mux.NO_DEADLINE)
+    set_disk_full(server, True)
+    assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+    eventually(lambda: report(daemon)["state"], "down")
+    link = daemon.links[server]
+    start_s = time.monotonic()
+    goal = link.updates + 2 * len(ZONES) * (pauses + 1)
+    eventually(lambda: link.updates >= goal, True)
+    assert time.monotonic() - start_s >= pauses * pause_s
 
 
 def test_record_that_no_server_can_store_is_not_critical(rig):

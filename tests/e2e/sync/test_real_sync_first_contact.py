@@ -11,7 +11,7 @@ import pytest
 
 from servers import FORWARD, KeaD2, name_change
 from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, data,
-                      eventually, fixture_rig, leases, release)
+                      eventually, fixture_rig, leases, release, stamp)
 
 assert fixture_rig
 PRODUCTION = "@ MX 10 h0\n" + "".join(f"h{n} A 192.0.2.{n}\n" for n in range(8))
@@ -93,6 +93,21 @@ def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(rig):
     daemon.links[holder].is_cut = False
     daemon.wait_state(holder, "conflict")
     resolve_as_advised(rig, daemon, source, production)
+
+
+def test_guard_that_fails_on_one_server_is_no_warning(rig):
+    """Another write reaches that server between our read and our write."""
+    daemon, _, other = rig.start("knot", "knot")
+    link = daemon.links[other]
+
+    def overtake():
+        link.on_update = lambda: None
+        other.edit("add " + stamp("laptop", 60).strip())
+    link.on_update = overtake
+    daemon.update("add laptop 60 A 192.0.2.100")
+    daemon.wait_log("RCODE mismatch")
+    assert not daemon.log.find("warning: .*RCODE mismatch")
+    rig.verify(daemon)
 
 
 def test_static_name_does_not_get_the_owner_of_a_lease(rig):
