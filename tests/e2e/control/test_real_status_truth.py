@@ -14,8 +14,8 @@ import wire
 from servers import FORWARD, REVERSE4, random_key
 from shim import fixture_library, fixture_shim  # noqa: F401
 from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, STATIC, Daemon,
-                      claim, data, eventually, fixture_rig, reconfigure, serial,
-                      stamps)
+                      claim, data, eventually, fixture_rig, reconfigure, renew,
+                      serial, stamps)
 
 assert fixture_rig
 ZONES = [FORWARD, REVERSE4]
@@ -268,6 +268,17 @@ def test_server_that_could_not_write_still_gets_updates(rig):
     set_disk_full(freed, False)
     daemon.update(*claim("laptop", "a"))
     check(daemon, "degraded")
+
+
+def test_disks_that_fill_one_after_the_other_are_critical(rig):
+    early, late = (add_with_disk(rig, "bind") for _ in range(2))
+    daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
+    set_disk_full(early, True)
+    daemon.update(*claim("laptop", "a"))
+    daemon.wait_reason(early, "SERVFAIL")
+    set_disk_full(late, True)
+    assert daemon.send(*renew("laptop", "a")) == "SERVFAIL"
+    eventually(lambda: report(daemon)["state"], "failing")
 
 
 def test_failed_write_test_is_repeated_after_a_pause(rig):
