@@ -17,6 +17,8 @@
 struct run {
 	struct session *session;
 	char zone[NAME_TEXT_MAX];
+	target_set disabled; /* of the zone's targets; they are not read */
+	bool has_marker; /* on some target that was read */
 	struct unmark_record *records;
 	size_t count, capacity;
 	size_t counts[CONF_TARGETS_MAX]; /* of the records, by target */
@@ -54,6 +56,7 @@ collect(struct session *session, size_t target, const struct record *record,
 	}
 	run->records[run->count++] = found;
 	run->counts[target]++;
+	run->has_marker |= found.step == UNMARK_MARKERS;
 }
 
 /* Sends the session's update. Fails the target unless it is accepted. */
@@ -65,7 +68,7 @@ send_update(struct session *session, size_t target)
 	if (session_is_rcode(rcode) && rcode != RCODE_NOERROR)
 		session_fail(session, target,
 		    "update failed (%s); check the server's update policy, or "
-		    "disable the target if it is a secondary",
+		    "remove it from targets if it is a secondary",
 		    rcode_text((unsigned)rcode));
 	return rcode == RCODE_NOERROR;
 }
@@ -138,6 +141,29 @@ delete_records(const struct run *run)
 	return true;
 }
 
+/*
+ * Reports the disabled targets, and returns whether the zone may be unmarked
+ * without them. A site backs out while its second server is still a secondary,
+ * which refuses updates. Such a zone has no marker yet.
+ * Test: test_disabled_secondary_causes_no_alarm.
+ */
+static bool
+check_disabled(const struct run *run)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, run->disabled) {
+		if (run->has_marker)
+			differences_warn(run->session, t,
+			    "disabled; enable it, or remove it from targets if "
+			    "it is lost or is a secondary");
+		else
+			printf("%s %s: disabled, and skipped\n",
+			    run->session->conf->targets[t].name, run->zone);
+	}
+	return targets_is_empty(run->disabled) || !run->has_marker;
+}
+
 static enum cmd_unmark_status
 find_and_delete(struct run *run, bool is_confirmed)
 {
@@ -148,11 +174,12 @@ find_and_delete(struct run *run, bool is_confirmed)
 
 	session_read_zone(session, &receiver);
 	/*
-	 * A target is down, and has missed updates. If it alone kept its
-	 * marker, a daemon would later take it for the only current copy.
+	 * A target is down or disabled, and has missed updates. If it alone
+	 * kept its marker, a daemon would later take it for the only current
+	 * copy.
 	 * Test: test_nothing_is_deleted_while_a_target_is_unusable.
 	 */
-	if (session->targets != targets)
+	if (session->targets != targets || !check_disabled(run))
 		return UNMARK_FAILED;
 	TARGETS_FOREACH (t, targets)
 		printf("%s %s: bookkeeping records to delete: %zu\n",
@@ -172,9 +199,9 @@ static int
 unmark_zone(struct session *session, const struct name *zone,
     target_set disabled, bool is_confirmed)
 {
-	target_set targets =
-	    targets_without(route_targets(session->conf, zone), disabled);
-	struct run run = {.session = session};
+	target_set all = route_targets(session->conf, zone);
+	target_set targets = targets_without(all, disabled);
+	struct run run = {.session = session, .disabled = all & disabled};
 	enum cmd_unmark_status status;
 	size_t t;
 
@@ -200,17 +227,8 @@ unmark_zones(
 	bool is_stale;
 	target_set disabled = disabled_load(session->conf, &is_stale);
 	int worst = UNMARK_DONE;
-	size_t i, t;
+	size_t i;
 
-	/*
-	 * A site backs out while its second server is still a secondary. That
-	 * server refuses updates, and gets the deletions from its primary.
-	 * Test: test_disabled_secondary_causes_no_alarm.
-	 */
-	TARGETS_FOREACH (t, disabled)
-		printf("%s: disabled, and skipped; unless it is a secondary, "
-		       "enable it and run \"unmark\" again\n",
-		    session->conf->targets[t].name);
 	for (i = 0; i < zones->count; i++) {
 		int status = unmark_zone(
 		    session, &zones->names[i], disabled, is_confirmed);

@@ -104,24 +104,36 @@ def test_nothing_is_deleted_while_a_target_is_unusable(rig):
         assert "policy" in muxctl(file, "unmark", "--yes", status=2).stderr
     reconfigure(two)
     muxctl(file, "disable", "t1")
-    assert "enable it" in muxctl(file, "unmark", "--yes").stdout
-    assert is_marked(two) and not is_marked(one)
+    with rig.unchanged(everything):
+        assert "enable it" in muxctl(file, "unmark", "--yes", status=2).stderr
     muxctl(file, "enable", "t1")
     muxctl(file, "unmark", "--yes")
-    assert not is_marked(two)
+    assert not is_marked(one) and not is_marked(two)
 
 
 @pytest.mark.parametrize("kind", KINDS)
 def test_disabled_secondary_causes_no_alarm(rig, kind):
+    """A zone has no marker until all its targets have been enabled."""
     classes = PAIRS[kind].get("tuned", PAIRS[kind]["secondary"])
     with replicating_pair(classes, rig.directory / kind, KEY) as pair:
         primary, secondary = pair
-        primary.edit(f"add {marker(0, 0).strip()}")
+        primary.edit(f"add {stamp('laptop', 0).strip()}")
         eventually(lambda: is_marked(secondary), True)
         file = configure(rig.directory, pair)
         muxctl(file, "disable", "t1")
         assert muxctl(file, "unmark", "--yes").stderr == ""
         eventually(lambda: is_marked(secondary), False)
+
+
+def test_lost_target_is_left_out_as_advised(rig):
+    remaining, lost = rig.add("knot", MARKED), rig.add("knot", MARKED)
+    file = configure(rig.directory, rig.servers)
+    muxctl(file, "disable", "t1")
+    with lost.stopped():
+        done = muxctl(file, "unmark", "--yes", status=2)
+        assert "remove it from targets" in done.stderr
+        muxctl(configure(rig.directory, [remaining]), "unmark", "--yes")
+    assert not is_marked(remaining)
 
 
 @pytest.mark.parametrize("is_source_first", [True, False])
