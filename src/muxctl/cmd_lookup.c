@@ -251,8 +251,9 @@ find_error(const struct session *session, const struct lookup_records *records,
 {
 	if (targets_contain(records->authoritative, target))
 		return NULL;
-	return session->errors[target][0] != '\0' ? session->errors[target]
-						  : "it does not have the zone";
+	return session->errors[target][0] != '\0'
+		   ? session->errors[target]
+		   : "it does not have the zone, or rejects our key";
 }
 
 static void

@@ -236,7 +236,7 @@ test_transfer(struct session *session, size_t target, const struct name *zone,
 #define POLICY_TEXT \
 	"the server's update policy (in PowerDNS, " \
 	"lua-dnsupdate-policy-script) " \
-	"must allow TXT and CNAME at and below _ddns-mux"
+	"must allow our key all names and types of this zone"
 
 static void
 describe_query(const struct probe_step *step, struct sbuf *error)

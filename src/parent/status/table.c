@@ -272,8 +272,15 @@ target_reason(const struct supervisor *supervisor, size_t target,
 	bool is_unsynced = false;
 	size_t i;
 
+	/*
+	 * A site runs with its secondary disabled, and someone follows this
+	 * advice. A zone that was never synced then takes no updates, because
+	 * that server cannot be read (doc/design/SYNC.md 2, rule 2).
+	 * Test: test_secondary_is_not_enabled_by_mistake.
+	 */
 	if (health->targets[target].state == TARGET_DISABLED)
-		return "disabled; to use it again, run \"ddns-muxctl enable\"";
+		return "disabled; when it passes \"ddns-muxctl probe\", run "
+		       "\"ddns-muxctl enable\"";
 	/*
 	 * A site runs for days with its secondary disabled. The primary has no
 	 * server to be compared with, which is no fault of the primary.

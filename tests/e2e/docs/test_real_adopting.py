@@ -21,18 +21,19 @@ LEASE_INTERVAL_S = 0.2
 # limit, a busy host thus gets more work the further it falls behind.
 LEASES_IN_FLIGHT = 2
 OTHERS = (None, *KEYS.values())
+KSK_FLAGS = 257  # RFC 4034 2.1.1
 MUX = "127.0.0.1 5320"
 ALARM = re.compile(r"(?i)warning|error:|conflict\b|remain|only in sync_zones")
 BIND_CONF, KNOT_CONF = "/etc/bind/named.conf.local", "/etc/knot/knot.conf"
 # A command is a prompt of the guide, once for each host on which it is typed.
 # The guide of 0.5.0 had 25 for BIND.
-COMMANDS_MAX = 16
+COMMANDS_MAX = 14
 
 
 def follows_also(*numbers):
     """Like follows(), for the steps that all sites take, and these."""
     return follows(*(f"ADOPTING {number}"
-                     for number in ("1", "2", "4", "5.6", *numbers)))
+                     for number in ("1", "2", "4", "5.7", *numbers)))
 
 
 def merged(old, part):
@@ -162,7 +163,7 @@ class Adoption:
     def enable(self):
         """Takes the last step, while ns2 lacks leases and a direct change."""
         self.write_directly("promoted")
-        self.follow("5.6")
+        self.follow("5.7")
         self.check_adopted()
         assert_no_alarm(self.site)
 
@@ -241,7 +242,8 @@ def comparing_rights_of_kea(site, gained=()):
 def assert_validates(site, name):
     """ns2 responds with signatures that the key of ns1 validates."""
     *numbers, key = site.kea.run(
-        f"dig +short @{NS1} example.org DNSKEY").strip().split(maxsplit=3)
+        f"dig +short @{NS1} example.org DNSKEY | grep ^{KSK_FLAGS}"
+    ).strip().split(maxsplit=3)
     site.kea.write("/root/anchor", "trust-anchors { example.org static-key "
                    f'{" ".join(numbers)} "{key}"; }};')
     for owner in name, "absent.example.org":
@@ -304,21 +306,44 @@ def test_knot_site_keeps_working(empty_site):
         adoption.check_backed_out()
 
 
+@follows_also("5.5")
+def test_signed_zone_validates_on_a_promoted_knot(empty_site):
+    site = empty_site
+    lived_in.populate(site, "knot", SECONDARY, lived_in.sign_knot)
+    with adopting(site) as adoption:
+        adoption.switch("3.3")
+        adoption.promote_knot()
+        site.edit(KNOT_CONF, lambda old: old.replace(
+            "manual: off", "manual: on"), "ns1")
+        site.host("ns1").run("knotc reload")
+        adoption.follow("5.5")
+        lived_in.sign_knot(site.host("ns2"), manual="on")
+        name, _ = adoption.leases.lease(adoption.leases.sent)
+        adoption.enable()
+    assert_validates(site, name)
+
+
+def add_lua_rule(site, after="function updatepolicy(input)\n"):
+    """Inserts the guide's rule. rights() needs it after LUA_ZONE_CHECK."""
+    _, rule = guide.section("ADOPTING 3.1")
+    site.edit(lived_in.LUA_FILE,
+              lambda old: old.replace(after, after + rule.text), "ns1")
+    site.host("ns1").restart("pdns")
+
+
 @follows_also("3.1", "5.1")
 def test_new_server_is_filled(empty_site):
     site = empty_site
     lived_in.populate(site, "pdns", NEW, lived_in.add_lua_policy)
     with comparing_rights_of_kea(site), adopting(site) as adoption:
-        site.edit(lived_in.LUA_FILE, lambda old:
-                  old + 'unlimited["ddns-mux-ns1."] = true', "ns1")
         with adoption.leases.paused():
-            site.host("ns1").restart("pdns")
+            add_lua_rule(site, lived_in.LUA_ZONE_CHECK)
         adoption.switch("3.1")
         adoption.follow("5.1")
         adoption.enable()
 
 
-@follows_also("3.2", "5.5")
+@follows_also("3.2", "5.6")
 def test_drifted_servers_are_merged(empty_site):
     site = empty_site
     lived_in.populate(site, "bind", DRIFTED)
@@ -326,7 +351,7 @@ def test_drifted_servers_are_merged(empty_site):
     with comparing_rights_of_kea(site, {"PTR"}), adopting(site) as adoption:
         adoption.switch("3.2")
         adoption.repeat_for_ns2("3.2")
-        adoption.follow("5.5")
+        adoption.follow("5.6")
         adoption.enable()
     assert "plotter.example.org." in owners(site, NS2)
     assert "retired.example.org." not in owners(site, NS2)
@@ -368,7 +393,7 @@ def test_secondary_is_behind_because_the_serial_does_not_rise(empty_site):
     assert records(site, NS2) == stale
     wanted = {record for record in records(site, NS1)
               if "_ddns-mux" not in record[0]}
-    follow(site, "5.6")
+    follow(site, "5.7")
     for address in NS1, NS2:
         assert wanted <= records(site, address)
         assert not {ended["name"], leaving["name"]} & owners(site, address)
@@ -379,13 +404,45 @@ def test_direct_change_during_the_last_step_is_kept(empty_site):
     site = empty_site
     lived_in.populate(site, "pdns", SECONDARY)
     follow(site, "2", "3.1", "4", "5.1")
-    block, = guide.section("ADOPTING 5.6")
-    _, sync, enable, wait = (command.script for command in block.commands)
+    block, = guide.section("ADOPTING 5.7")
+    chain, wait = (command.script for command in block.commands)
+    _, sync, enable = chain.split("&&")
     site.kea.run(sync)
     assert lived_in.update(site, "web", "add late.example.org 60 TXT direct")
     assert "a conflict needs" in site.kea.shell(f"{enable} && {wait}").stdout
     site.kea.run(f"{sync} && {wait}")
     assert "late.example.org." in owners(site, NS1) & owners(site, NS2)
+
+
+def test_secondary_is_not_enabled_by_mistake(empty_site):
+    """Neither the advice of the status nor the last step enables it."""
+    site = empty_site
+    lived_in.populate(site, "bind", SECONDARY)
+    follow(site, "2", "3.2", "4")
+    status = " ".join(site.kea.shell("ddns-muxctl").stdout.split())
+    advised = " && ".join(f"{command} ns2" for command in re.findall(
+        r'"(ddns-muxctl \w+)"', re.search(r'disabled;.*?enable"', status)[0]))
+    block, = guide.section("ADOPTING 5.7")
+    for script in advised, block.commands[0].script:
+        assert site.kea.shell(script).returncode != 0
+        assert site.lease() == "ADD_SUCCEEDED"
+    assert "rejects our key" in site.kea.shell("ddns-muxctl lookup www").stdout
+
+
+def test_lua_rule_opens_only_our_zones_to_our_address(empty_site):
+    """PowerDNS confirms what its policy drops, so the records are checked."""
+    site = empty_site
+    lived_in.populate(site, "pdns", NEW, lived_in.add_lua_policy)
+    follow(site, "2", "3.1")
+    add_lua_rule(site)
+    before = owners(site, NS1)
+    key = f"hmac-sha256:ddns-mux-ns1:{site.secret('ddns-mux-ns1.key')}"
+    for origin in "kea", "web":
+        for zone in lived_in.ALL_ZONES:
+            site.host(origin).shell(
+                f"printf '%s\\n' 'server {NS1}' 'zone {zone}' "
+                f"'add {origin}.{zone} 60 TXT x' send | nsupdate -y {key}")
+    assert owners(site, NS1) - before == {f"kea.{zone}." for zone in ZONES}
 
 
 def test_site_backs_out_before_the_promotion(empty_site):

@@ -135,10 +135,12 @@ def test_secondary_is_converted(empty_site):
         f"ddns-muxctl probe pdns-2 {ZONES[1]}").stdout
     convert, copy = (
         guide.renamed(*guide.section(f"ADOPTING {number}"), ns1="pdns-1",
-                      ns2="pdns-2") for number in ("5.1", "5.6"))
-    *commands, _enable, _wait = copy.commands
+                      ns2="pdns-2") for number in ("5.1", "5.7"))
+    chain, _wait = copy.commands
+    without_enable = chain._replace(script=chain.script.rpartition("&&")[0],
+                                    printed=chain.printed[:-1])
     site.do(convert)
-    site.do(copy._replace(commands=commands))
+    site.do(copy._replace(commands=[without_enable]))
     site.follow("README 3")
     bypass(site, 1, "later", "192.0.2.8")
     compare(site)

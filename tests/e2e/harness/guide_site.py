@@ -232,6 +232,10 @@ class Site:
                 word for word in words[2:] if word[0].isalpha()))
         elif words[0] == "scp":  # no ssh
             self.copy(host, words)
+        elif words[0] == "tar" and (match := SSH.fullmatch(command.script)):
+            self.check_output(command, self.ssh(  # which carries only text
+                host.run(f"{match[1]} | base64"), match[2],
+                f"'base64 -d | '{match[3]}"))
         elif match := SSH.fullmatch(command.script):
             self.check_output(command, self.ssh(host.run(match[1]),
                                                 *match.group(2, 3)))

@@ -90,12 +90,13 @@ def freeze_serials(host):
 LUA_FILE = "/etc/powerdns/policy.lua"
 # PowerDNS responds with NOERROR if the policy returns false. rights() needs an
 # error, and gets it from the assertions.
+LUA_ZONE_CHECK = f'assert(input:getZoneName():toString() ~= "{OTHER_ZONE}.")'
 LUA_POLICY = f"""unlimited = {{ ["web."] = true }}
 types = {{ [pdns.A] = true, [pdns.PTR] = true, [pdns.DHCID] = true,
           [pdns.ANY] = true }}
 function updatepolicy(input)
     local key = input:getTsigName():toString()
-    assert(input:getZoneName():toString() ~= "{OTHER_ZONE}.")
+    {LUA_ZONE_CHECK}
     assert(unlimited[key] or key == "dhcp.")
     return unlimited[key] or (types[input:getQType()] == true and
                               input:getQName():toString() ~= "{RESERVED}")
@@ -182,6 +183,16 @@ def start_knot(host, role):
     host.write("/etc/knot/knot.conf", text)
     write_zones(host, role, "/var/lib/knot")
     host.start("knot")
+
+
+def sign_knot(host, manual="off"):
+    """Signs example.org, with automatic or manual key management."""
+    text = host.run("cat /etc/knot/knot.conf").replace(
+        "zone:\n", f"policy:\n  - id: site\n    manual: {manual}\nzone:\n")
+    domain = "  - domain: example.org\n"
+    host.write("/etc/knot/knot.conf", text.replace(
+        domain, f"{domain}    dnssec-signing: on\n    dnssec-policy: site\n"))
+    host.run("knotc reload && knotc -b zone-sign example.org")
 
 
 START = {"pdns": start_powerdns, "bind": start_bind, "knot": start_knot}

@@ -188,7 +188,7 @@ DHCP_TYPES = " or ".join(f"r:getQType() == pdns.{name}"
 # Server, change of its configuration, exit status, and the line's text.
 SETTINGS = {
     "lua-types": (PowerDNS, partial(with_lua_policy, condition=DHCP_TYPES), 1,
-                  ".*lua-dnsupdate-policy-script.* CNAME .*"),
+                  ".*lua-dnsupdate-policy-script.* all names and types .*"),
     "lua-key": (PowerDNS, partial(
         with_lua_policy, condition='r:getTsigName():equal("mux.")'), 0, OK),
     "dnsproxy": (Knot, with_dnsproxy, 1,
