@@ -257,8 +257,12 @@ def test_failed_guards_do_not_enlarge_the_batches_of_a_purge(rig):
     what a large batch would cost."""
     daemon, first, _ = start_long_purge(rig)
     link = daemon.links[first]
-    first.sql("DELETE FROM records WHERE name LIKE '%._ddns-mux.%'")
-    link.on_update, before = lambda: None, link.updates
+
+    def purge():
+        """Runs between two batches, which a locked database would fail."""
+        first.sql("DELETE FROM records WHERE name LIKE '%._ddns-mux.%'")
+        link.on_update = lambda: None
+    link.on_update, before = purge, link.updates
     eventually(lambda: link.updates > before + 50, True)
 
 
