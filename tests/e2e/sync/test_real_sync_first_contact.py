@@ -78,10 +78,17 @@ def test_advice_for_a_conflict_while_the_source_is_down(rig, is_lost):
     rig.verify(daemon)
 
 
-def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(rig):
-    """The holder has a lease of a name that is static on the new server."""
+@pytest.mark.parametrize("has_stamp", [False, True])
+def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(
+        rig, has_stamp):
+    """The holder has a lease of a name that is static on the new server. If the
+    source has a stamp of that name, the fill gives its version to the static
+    record, which then looks like a record that the fill has written."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
     daemon, source, holder = rig.quick_start("pdns", "bind", records="")
+    if has_stamp:
+        assert daemon.send("delete h2") == "NOERROR"
+        daemon.wait()
     with daemon.without(source):
         assert daemon.send(*claim("h2", "guest")) == "NOERROR"
         daemon.stop()
