@@ -37,7 +37,7 @@ static const struct listed_seed {
     {CLASS_MIXED, "u", 9, 6, "a missed update ends \"in sync\""},
     {CLASS_MIXED, "quk", 11, 11,
 	"an update fails if the mux knows a higher version"},
-    {CLASS_MIXED, "EG", 425, 5, "an update is refused if the holders disagree"},
+    {CLASS_MIXED, "EG", 716, 5, "an update is refused if the holders disagree"},
     {CLASS_ORDINARY, "Gi", 59, 8,
 	"a source that lacks an edit was edited again"},
     {CLASS_MIXED, "y", 1, 8, "a retry is coalesced with its original"},
