@@ -173,20 +173,26 @@ def test_icmp_error_is_not_a_result(start, stack):
 
 
 class Slow:
-    """A behaviour that responds serially and records its longest queue."""
+    """A behaviour that responds serially, and records its longest queue after
+    the first responses."""
+
+    WARM_UP = 65  # responses
 
     def __init__(self, seconds):
         self.seconds, self.free_at, self.now, self.most = seconds, 0, 0, 0
+        self.responses = 0
 
     def __call__(self, r):
         self.now += 1
-        self.most = max(self.most, self.now)
+        if self.responses >= self.WARM_UP:
+            self.most = max(self.most, self.now)
         now = time.monotonic()
         self.free_at = max(self.free_at, now) + self.seconds
         after(self.free_at - now, self.finish)(r)
 
     def finish(self, r):
         self.now -= 1
+        self.responses += 1
         r.reply()
 
 
@@ -205,8 +211,6 @@ def test_slow_target_gets_a_smaller_window(start, targets, inflight):
             check(response, requests[response[1]], SIGNED())
             if n + inflight < len(requests):
                 client.send(requests[n + inflight])
-            if n == 64:
-                slow.most = 0
         assert 4 <= slow.most <= 30
 
         # The window stays small for 2 s after it was last full. That was at
