@@ -41,13 +41,13 @@ struct target_health {
 	enum target_state known;
 	uint64_t since_s;
 	uint64_t outage_s; /* Unix time when the outage began, or 0 */
+	bool has_failed_write; /* in the last check of some zone */
 	bool is_in_sync; /* in all of its synced zones */
 	/* If is_in_sync: the start of the oldest of the zones' last passes
 	 * (worker/pass/pass.h), or MONO_NEVER if there is no synced zone. */
 	uint64_t synced_us;
 	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */
-	bool has_failed_write; /* in the last check of some zone */
 	struct probe_result refusal; /* the check of the first refused zone */
 	/* The status page adds the samples. They are kept here so that they
 	 * follow the target across a reload. */
