@@ -33,7 +33,7 @@ cmd_disable_store(const struct conf *conf, const char *name, bool is_disabled)
 		targets_add(&disabled, (size_t)(target - conf->targets));
 	else
 		targets_remove(&disabled, (size_t)(target - conf->targets));
-	error = disabled_save(conf, disabled);
+	error = disabled_save(conf, disabled, "");
 	close(lock_fd);
 	if (error != 0)
 		return ctl_client_fail(conf->state_dir, strerror(error));

@@ -11,7 +11,6 @@
 #include <unistd.h>
 
 #include "lib/base/log.h"
-#include "lib/os/sandbox.h"
 
 /* Builds the temporary file name. Sets errno and returns false if too long. */
 static bool
@@ -48,8 +47,8 @@ out_file_begin(const char *path)
 }
 
 void
-out_file_end(
-    struct out_file *file, const char *setting, const char *path, FILE *out)
+out_file_end(struct out_file *file, const char *setting, const char *path,
+    FILE *out, const char *advice)
 {
 	char temp[PATH_MAX];
 	bool is_complete;
@@ -77,5 +76,5 @@ out_file_end(
 	else
 		log_warn("%s \"%s\": %s; %scheck that the service user can "
 			 "write to the directory",
-		    setting, path, strerror(error), sandbox_write_advice);
+		    setting, path, strerror(error), advice);
 }

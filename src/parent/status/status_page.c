@@ -10,6 +10,7 @@
 #include "lib/base/compat.h"
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
+#include "lib/os/sandbox.h"
 #include "parent/status/keys.h"
 #include "parent/status/svg.h"
 #include "parent/status/table.h"
@@ -438,7 +439,8 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
 		status_page_print(out, page, &status, supervisor);
-	out_file_end(&page->file, "status_page", conf->status_page, out);
+	out_file_end(&page->file, "status_page", conf->status_page, out,
+	    sandbox_write_advice);
 	free(availability);
 	totals_free(sum);
 }

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/base/mono.h"
+#include "lib/os/sandbox.h"
 
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
@@ -94,8 +95,8 @@ parent_stats_write_file(struct supervisor *supervisor)
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
 		metrics_prometheus(out, conf, sum, &info);
-	out_file_end(
-	    &supervisor->stats_file, "stats_file", conf->stats_file, out);
+	out_file_end(&supervisor->stats_file, "stats_file", conf->stats_file,
+	    out, sandbox_write_advice);
 	free(availability);
 	totals_free(sum);
 }

@@ -194,8 +194,8 @@ replace_current(struct supervisor *supervisor, struct generation *generation)
 			apply_log_level(supervisor, generation->conf);
 	}
 	if (is_stale)
-		(void)disabled_save(
-		    generation->conf, generation->live_settings.disabled);
+		(void)disabled_save(generation->conf,
+		    generation->live_settings.disabled, sandbox_write_advice);
 	supervisor->current = generation;
 }
 
@@ -444,5 +444,5 @@ supervisor_set_disabled(
 	}
 	supervisor_send_settings(supervisor);
 	return disabled_save(supervisor->current->conf,
-	    supervisor->current->live_settings.disabled);
+	    supervisor->current->live_settings.disabled, sandbox_write_advice);
 }
