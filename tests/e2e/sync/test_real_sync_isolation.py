@@ -298,7 +298,8 @@ def test_hints_are_delivered_after_days_without_a_lease(rig, start, clock):
 def test_backup_with_110_of_300_leases_ended_is_repaired(rig, start, clock):
     daemon, _, restored = start_with_clock(rig, start, clock, leases(300))
     backup = restored.backup()
-    daemon.update(*(f"delete h{n}" for n in range(110)))
+    for first in range(0, 110, 10):  # PowerDNS deletes slowly
+        daemon.update(*(f"delete h{n}" for n in range(first, first + 10)))
     pass_days_until_stamps_are_purged(rig, daemon, clock)
     restored.restore(backup)
     daemon.update(*claim("pc", "one"))
