@@ -5,7 +5,7 @@
 # and lists the reasons.
 #
 #	sh tests/check.sh               all tests, unless they are slow or need a
-#	                                large package: about seven minutes
+#	                                large package: about twelve minutes
 #	sh tests/check.sh --all         those as well: about 40 minutes
 #	sh tests/check.sh step ...      only these steps
 #
