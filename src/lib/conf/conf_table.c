@@ -196,6 +196,14 @@ read_source(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		    text);
 		return;
 	}
+	/* prefix_contains() would ignore the scope, and allow every link. */
+	if (strchr(text, '%') != NULL) {
+		conf_diag_error(ctx, value,
+		    "invalid prefix \"%s\": \"sources\" cannot select an "
+		    "interface",
+		    text);
+		return;
+	}
 	/* Client addresses are unmapped, so unmap ::ffff:a.b.c.d here too. */
 	if (out->bits >= 96 && out->addr.sa.sa_family == AF_INET6) {
 		addr_unmap(&out->addr);
