@@ -21,7 +21,7 @@
 #include "parent/supervisor/shared.h"
 #include "worker/frontend/listen.h"
 
-#define GENERATIONS_MAX 4 /* one serves, one starts, the others drain */
+#define GENERATIONS_MAX 2 /* one serves or drains, one starts */
 
 /* A generation's state. The top of this file lists the transitions. */
 enum generation_state {

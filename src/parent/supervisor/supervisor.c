@@ -153,23 +153,15 @@ reload(struct supervisor *supervisor)
 		    supervisor, LEVEL_NOTICE, "reload: no setting has changed");
 }
 
-/* Reloads are serialised; requests that arrive during one are coalesced. */
+/* A reload waits until only the serving generation is left, because two old
+ * ones would both close a listener that they share. Requests are coalesced. */
 static bool
 may_reload(const struct supervisor *supervisor)
 {
-	const struct generation *generation;
-	size_t n = 0;
+	const struct generation *first = TAILQ_FIRST(&supervisor->env.list);
 
-	if (supervisor->state != SUPERVISOR_RUNNING ||
-	    supervisor->current == NULL)
-		return false;
-	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
-		if (generation->state == GENERATION_STARTING ||
-		    generation->state == GENERATION_WAITING)
-			return false;
-		n++;
-	}
-	return n < GENERATIONS_MAX;
+	return first != NULL && first->state == GENERATION_SERVING &&
+	       TAILQ_NEXT(first, link) == NULL;
 }
 
 /* Makes a generation the current one, and drains the previous one. */

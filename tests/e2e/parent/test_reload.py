@@ -1,7 +1,11 @@
 # SPDX-License-Identifier: ISC
 """Reload: a new generation of workers replaces the old one."""
+import contextlib
+import ctypes
 import os
+import re
 import signal
+import subprocess
 import threading
 import time
 
@@ -18,10 +22,12 @@ from expect import SIGNED, check
 from fake import Gate
 from mux import NO_DEADLINE
 from namespace import free_port
+from servers import find_program
 from wire import Key, address, golden, sign
 
 pytestmark = pytest.mark.asan
 OTHER_KEY = Key("other.example.", b"o" * 32)
+PTRACE_SEIZE = 0x4206
 # Duration of the reload storm; tests/check.sh can select a longer one.
 STORM_S = float(os.environ.get("DDNS_MUX_STORM_S", "4"))
 
@@ -179,6 +185,43 @@ def is_refused(server):
             return client.receive(0.1) and False
         except ConnectionRefusedError:
             return True
+
+
+@contextlib.contextmanager
+def unreaped(pid):
+    """Hides the exit of a process from its parent, by tracing it."""
+    assert ctypes.CDLL(None).ptrace(PTRACE_SEIZE, pid, None, None) == 0
+    yield
+    os.waitpid(pid, 0)
+
+
+@needs.ptrace
+def test_quick_reloads_close_a_listener_once(start, targets, stack, tmp_path):
+    """The second reload removes a listener that both earlier generations have,
+    and is requested before the first has exited."""
+    one, = targets("one")
+    daemon = start([one], control_socket=True)
+    strace = stack.enter_context(subprocess.Popen(
+        [find_program("strace"), "-e", "close", "-o", tmp_path / "trace",
+         "-p", str(daemon.pid)], stderr=subprocess.PIPE, text=True))
+    stack.callback(strace.terminate)
+    assert "attached" in strace.stderr.readline()
+    with unreaped(*daemon.workers()):
+        reload(daemon, [one], control_socket=True)
+        mark = daemon.mark()
+        daemon.rewrite([one], control_socket=True, listen_udp="127.0.0.2:0")
+        daemon.process.send_signal(signal.SIGHUP)
+        # The first response may precede the handling of the signal.
+        for _ in range(2):
+            daemon.ctl("ping")
+        if daemon.log.find("reload: listen_udp", mark):  # it has not waited
+            daemon.wait_log("notice: ready", start=mark)
+    daemon.wait_log("notice: ready", start=mark)
+    assert_responds(daemon.listeners("udp")[-1])
+    daemon.stop()
+    strace.wait(TIMEOUT_S)
+    assert not re.findall(r"close\(\d+\).*EBADF",
+                          (tmp_path / "trace").read_text())
 
 
 # Rejected configurations
