@@ -77,6 +77,7 @@ static void
 add_answers(const struct session *session, const struct name *owner,
     uint16_t type, struct record_lines *set, struct lookup_records *facts)
 {
+	bool is_opaque = *rdata_layout(type) == '\0';
 	struct msg msg;
 	struct rr rr;
 	struct rd reader;
@@ -88,8 +89,10 @@ add_answers(const struct session *session, const struct name *owner,
 		rr_read(&reader, &rr);
 		if (!rd_ok(&reader))
 			return;
-		if (rr.type != type || !name_eq(&rr.owner, owner) ||
-		    !rdata_is_well_formed(rr.type, rr.rdata))
+		if (rr.type != type || !name_eq(&rr.owner, owner))
+			continue;
+		/* Opaque RDATA can be shown even if it is malformed. */
+		if (!is_opaque && !rdata_is_well_formed(type, rr.rdata))
 			continue;
 		add_line(set, &rr);
 		if (facts != NULL)

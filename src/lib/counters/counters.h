@@ -230,6 +230,10 @@ enum cause_flag {
 	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (type not allowed for this key at this name); " \
 	    "check \"types\"") \
+	X(TYPE_UNCHECKED, "type_unchecked", REJECTED, \
+	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    "REFUSED (data of this type cannot be checked); if you trust " \
+	    "the key with the whole zone, list the type in \"types\"") \
 	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
 	    "REFUSED (too many records in one update for this key); " \
 	    "send fewer, or raise \"max_records\"") \

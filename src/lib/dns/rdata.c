@@ -6,11 +6,30 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/name.h"
 
-/* Senders may compress names in these types (RFC 3597 4). */
-static const struct {
+/* The types for private use (RFC 6895 3.1) that no server interprets. PowerDNS
+ * and BIND use some of the higher ones. */
+#define TYPE_PRIVATE_FIRST 65280
+#define TYPE_PRIVATE_LAST 65399
+
+#define SVCB_ALIAS_MODE 0 /* an SvcPriority (RFC 9460 2.4.1) */
+
+/* The SvcParamKeys whose values have fields (RFC 9460 14.3.2). */
+enum svcb_key {
+	SVCB_MANDATORY = 0,
+	SVCB_ALPN = 1,
+	SVCB_NO_DEFAULT_ALPN = 2,
+	SVCB_PORT = 3,
+	SVCB_IPV4HINT = 4,
+	SVCB_IPV6HINT = 6
+};
+
+struct type_layout {
 	uint16_t type;
 	const char *layout;
-} types[] = {
+};
+
+/* Senders may compress names in these types (RFC 3597 4). */
+static const struct type_layout types[] = {
     {1, "i"}, /* A */
     {2, "n"}, /* NS */
     {3, "n"}, /* MD */
@@ -36,16 +55,131 @@ static const struct {
     {39, "n"}, /* DNAME */
 };
 
-const char *
-rdata_layout(uint16_t type)
+/*
+ * These types are checked, but are copied and printed as opaque data. Their
+ * layouts have further characters: '1': one octet; 'u': uncompressed name; '*':
+ * all remaining octets; 'v': the fields of SVCB.
+ */
+static const struct type_layout opaque_types[] = {
+    {25, "211*"}, /* KEY, RFC 2535 3.1 */
+    {29, "1111444"}, /* LOC, RFC 1876 2 */
+    {37, "221*"}, /* CERT, RFC 4398 2 */
+    {43, "211*"}, /* DS, RFC 4034 5.1 */
+    {44, "11*"}, /* SSHFP, RFC 4255 3.1 */
+    {48, "211*"}, /* DNSKEY, RFC 4034 2.1 */
+    {49, "21*"}, /* DHCID, RFC 4701 3.1 */
+    {52, "111*"}, /* TLSA, RFC 6698 2.1 */
+    {53, "111*"}, /* SMIMEA, RFC 8162 2 */
+    {59, "211*"}, /* CDS, RFC 7344 3.1 */
+    {60, "211*"}, /* CDNSKEY, RFC 7344 3.2 */
+    {61, "1*"}, /* OPENPGPKEY, RFC 7929 2.1 */
+    {64, "v"}, /* SVCB, RFC 9460 2.2 */
+    {65, "v"}, /* HTTPS, RFC 9460 9 */
+    {99, "t"}, /* SPF, RFC 4408 3.1.1 */
+    {104, "244"}, /* NID, RFC 6742 2.1 */
+    {105, "24"}, /* L32, RFC 6742 2.2 */
+    {106, "244"}, /* L64, RFC 6742 2.3 */
+    {107, "2u"}, /* LP, RFC 6742 2.4 */
+    {108, "24"}, /* EUI48, RFC 7043 3.1 */
+    {109, "44"}, /* EUI64, RFC 7043 4.1 */
+    {256, "22*"}, /* URI, RFC 7553 4.5 */
+    {257, "1s*"}, /* CAA, RFC 8659 4.1 */
+    {65401, "u"}, /* ALIAS of PowerDNS */
+};
+
+/* Returns "" if the type is not in the table. */
+static const char *
+find_layout(const struct type_layout *table, size_t count, uint16_t type)
 {
 	size_t i;
 
-	for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
-		if (types[i].type == type)
-			return types[i].layout;
+	for (i = 0; i < count; i++) {
+		if (table[i].type == type)
+			return table[i].layout;
 	}
 	return "";
+}
+
+const char *
+rdata_layout(uint16_t type)
+{
+	return find_layout(types, sizeof(types) / sizeof(types[0]), type);
+}
+
+/* Returns the layout against which RDATA is checked, or "" if there is none. */
+static const char *
+find_checked_layout(uint16_t type)
+{
+	const char *layout = rdata_layout(type);
+
+	if (*layout != '\0')
+		return layout;
+	if (type >= TYPE_PRIVATE_FIRST && type <= TYPE_PRIVATE_LAST)
+		return "*";
+	return find_layout(
+	    opaque_types, sizeof(opaque_types) / sizeof(opaque_types[0]), type);
+}
+
+/* Rejects pointers, which would be wrong in a copy of opaque RDATA. */
+static void
+read_uncompressed_name(struct rd *rdata)
+{
+	size_t start = rdata->pos;
+	struct name name;
+
+	/* A pointer has two octets, and no name has that length. */
+	name_read(rdata, &name);
+	if (rdata->pos - start != name.len)
+		rd_fail(rdata);
+}
+
+/* Returns whether the fields of an SvcParamValue fill it (RFC 9460 7, 8). */
+static bool
+is_valid_svcb_value(uint16_t key, struct rd value)
+{
+	size_t len = value.end - value.pos;
+
+	switch (key) {
+	case SVCB_MANDATORY:
+		return len > 0 && len % sizeof(uint16_t) == 0;
+	case SVCB_ALPN:
+		while (!rd_at_end(&value)) {
+			size_t id_len = rd_u8(&value);
+
+			if (id_len == 0 || rd_bytes(&value, id_len) == NULL)
+				return false;
+		}
+		return len > 0;
+	case SVCB_NO_DEFAULT_ALPN:
+		return len == 0;
+	case SVCB_PORT:
+		return len == sizeof(uint16_t);
+	case SVCB_IPV4HINT:
+		return len > 0 && len % sizeof(struct in_addr) == 0;
+	case SVCB_IPV6HINT:
+		return len > 0 && len % sizeof(struct in6_addr) == 0;
+	default:
+		return true;
+	}
+}
+
+static void
+read_svcb(struct rd *rdata)
+{
+	uint16_t priority = rd_u16(rdata);
+
+	read_uncompressed_name(rdata);
+	/* An alias ends here: PowerDNS reads its SvcParams as a new record. */
+	if (priority == SVCB_ALIAS_MODE)
+		return;
+	while (rd_ok(rdata) && !rd_at_end(rdata)) {
+		uint16_t key = rd_u16(rdata);
+		struct rd value;
+
+		rd_sub(rdata, rd_u16(rdata), &value);
+		if (!is_valid_svcb_value(key, value))
+			rd_fail(rdata);
+	}
 }
 
 static void
@@ -54,6 +188,9 @@ read_field(char field, struct rd *rdata)
 	struct name name;
 
 	switch (field) {
+	case '1':
+		rd_bytes(rdata, 1);
+		break;
 	case '2':
 		rd_bytes(rdata, 2);
 		break;
@@ -67,6 +204,15 @@ read_field(char field, struct rd *rdata)
 	case 'n':
 		name_read(rdata, &name);
 		break;
+	case 'u':
+		read_uncompressed_name(rdata);
+		break;
+	case 'v':
+		read_svcb(rdata);
+		break;
+	case '*':
+		rd_bytes(rdata, rdata->end - rdata->pos);
+		break;
 	default:
 		do
 			rd_bytes(rdata, rd_u8(rdata));
@@ -77,13 +223,19 @@ read_field(char field, struct rd *rdata)
 bool
 rdata_is_well_formed(uint16_t type, struct rd rdata)
 {
-	const char *field = rdata_layout(type);
+	const char *field = find_checked_layout(type);
 
 	if (*field == '\0')
 		return rd_ok(&rdata);
 	for (; *field != '\0'; field++)
 		read_field(*field, &rdata);
 	return rd_at_end(&rdata);
+}
+
+bool
+rdata_is_checked(uint16_t type)
+{
+	return *find_checked_layout(type) != '\0';
 }
 
 bool

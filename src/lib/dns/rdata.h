@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Validates and copies the RDATA of types that contain names or have a fixed
- * layout. All other types are opaque (RFC 3597). Threads: any.
+ * Validates and copies RDATA. Types without an rdata_layout() are copied as
+ * opaque data (RFC 3597), even if their fields are checked. Threads: any.
  */
 #ifndef LIB_DNS_RDATA_H
 #define LIB_DNS_RDATA_H
@@ -12,9 +12,15 @@
 #include "lib/base/addr.h"
 #include "lib/dns/wire.h"
 
-/* Returns whether the RDATA is valid for the type (RFC 1035 3.3). The contents
- * of an opaque type are not checked. */
+/* Returns whether the fields of the type fill the RDATA exactly (RFC 1035 3.3).
+ * Any RDATA is accepted unless rdata_is_checked() is true for the type. */
 bool rdata_is_well_formed(uint16_t type, struct rd rdata);
+/*
+ * Returns whether rdata_is_well_formed() knows where the fields of a type end.
+ * The RDATA of any other type can hide a record, because PowerDNS expects the
+ * next record after the last field, whatever RDLENGTH says (RFC 1035 4.1.3).
+ */
+bool rdata_is_checked(uint16_t type);
 
 /*
  * Returns a static string with one character per field of the type's RDATA, or

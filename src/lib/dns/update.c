@@ -23,6 +23,12 @@ prereq_form(const struct rr *rr)
 	return PREREQ_OTHER;
 }
 
+bool
+update_has_value(const struct rr *rr, bool is_prereq)
+{
+	return rr->class == CLASS_IN || (rr->class == CLASS_NONE && !is_prereq);
+}
+
 /*
  * Checks a prerequisite (RFC 2136 3.2.1 to 3.2.3) or an update (3.4.1.2,
  * 3.4.1.3). Zone and TTL are checked in the order that the RFC specifies.
@@ -30,9 +36,7 @@ prereq_form(const struct rr *rr)
 static enum rcode
 check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 {
-	/* Other records only identify an RRset, and have no RDATA. */
-	bool has_value =
-	    rr->class == CLASS_IN || (rr->class == CLASS_NONE && !is_prereq);
+	bool has_value = update_has_value(rr, is_prereq);
 
 	if (is_prereq && rr->ttl != 0)
 		return RCODE_FORMERR;

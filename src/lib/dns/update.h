@@ -41,6 +41,9 @@ struct update_forms {
  */
 enum rcode update_check(
     const uint8_t *wire, const struct msg *msg, struct update_forms *forms);
+/* Returns whether a prerequisite or an update record has RDATA. The others only
+ * identify an RRset or a name (RFC 2136 2.4, 2.5). */
+bool update_has_value(const struct rr *rr, bool is_prereq);
 
 /*
  * Sets *out, for logging, to the owner of the first update record or else of

@@ -146,6 +146,31 @@ acl_max_records(const struct conf *conf, const struct conf_client *key)
 	return SIZE_MAX;
 }
 
+/* Returns the reason for denying a record, or STAT_NO_CAUSE. */
+static enum counter
+check_record(const struct conf *conf, const struct request *req,
+    const struct rr *rr, bool is_prereq)
+{
+	const struct conf_client *key = req->client;
+	bool may_hide_record =
+	    update_has_value(rr, is_prereq) && !rdata_is_checked(rr->type);
+
+	if (name_has_nul(&rr->owner))
+		return STAT_NUL_IN_NAME;
+	if (conf_is_sync_metadata(conf, &rr->owner))
+		return STAT_SYNC_RESERVED;
+	/* Check prerequisite names too: they are locked, and so delay other
+	 * updates. */
+	if (!acl_allows_name(key, &rr->owner))
+		return STAT_NAME_DENIED;
+	if (!is_prereq && !acl_allows_type(req, &rr->owner, rr->type))
+		return STAT_TYPE_DENIED;
+	if (may_hide_record &&
+	    !has_type(key->types.types, key->types.count, rr->type))
+		return STAT_TYPE_UNCHECKED;
+	return STAT_NO_CAUSE;
+}
+
 enum counter
 acl_check(const struct conf *conf, struct request *req)
 {
@@ -158,19 +183,14 @@ acl_check(const struct conf *conf, struct request *req)
 	rd_init(&reader, req->data, req->msg.additional_start);
 	reader.pos = req->msg.prereq_start;
 	while (!rd_at_end(&reader)) {
+		bool is_prereq = reader.pos < req->msg.update_start;
+		enum counter cause;
+
 		req->denied = reader.pos;
 		rr_read(&reader, &rr);
-		if (name_has_nul(&rr.owner))
-			return STAT_NUL_IN_NAME;
-		if (conf_is_sync_metadata(conf, &rr.owner))
-			return STAT_SYNC_RESERVED;
-		/* Check prerequisite names too: they are locked, and so delay
-		 * other updates. */
-		if (!acl_allows_name(req->client, &rr.owner))
-			return STAT_NAME_DENIED;
-		if (req->denied >= req->msg.update_start &&
-		    !acl_allows_type(req, &rr.owner, rr.type))
-			return STAT_TYPE_DENIED;
+		cause = check_record(conf, req, &rr, is_prereq);
+		if (cause != STAT_NO_CAUSE)
+			return cause;
 	}
 	return STAT_NO_CAUSE;
 }

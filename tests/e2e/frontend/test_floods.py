@@ -36,7 +36,7 @@ OUTCOMES = ("accepted short_message not_request invalid_source "
             "inflight_limit stale_request crypto_error bad_opcode "
             "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
             "bad_sig bad_time bad_trunc unknown_zone zone_denied "
-            "name_denied type_denied outside_replay_window "
+            "name_denied type_denied type_unchecked outside_replay_window "
             "soa_prerequisite retransmission duplicate replay_detected "
             "out_of_zone queries not_served query_failed query_limit "
             "bad_qtype").split()

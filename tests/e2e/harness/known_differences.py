@@ -18,11 +18,14 @@ SERVED_ZONES, HALF_ZONES = ["test", "arpa"], ["test"]
 MAX_FUDGE = 300
 META = {0, wire.OPT, *range(wire.TKEY, 256)}
 # OLD: obsolete types, mapped to a type of the same format that dnspython knows.
-# READ: types whose RDATA ddns-mux parses. LDNS_READS: types that only ldns
-# parses (NSAP-PTR, SIG, NXT, SINK, TALINK).
+# READ: types whose RDATA ddns-mux parses.
 OLD = {3: NS, 4: NS, 7: NS, 8: NS, 9: NS, 14: RP}
 READ = {*range(1, 10), *range(12, 19), 21, 26, 28, 33, 35, 36, 39}
-LDNS_READS = {23, 24, 30, 40, 58}
+# Opaque types whose RDATA has a minimum length, and those with other checks.
+MIN_LENGTHS = {25: 4, 37: 5, 43: 4, 44: 2, 48: 4, 49: 3, 52: 3, 53: 3, 59: 4,
+               60: 4, 61: 1, 256: 4}
+CHECKED = {*MIN_LENGTHS, 29, 64, 65, 99, *range(104, 110), 257, 65401}
+PRIVATE = set(range(65280, 65400))
 # Types that no key may change by default: at any name, and at the apex.
 NEVER = {wire.SOA, 39, 46, 47, 48, 50, 51, 59, 60, 63, 65402, 65534}
 APEX = {NS, 62, ANY}
@@ -63,7 +66,11 @@ def names_all(r):
 
 
 def has_no_value(r):
-    return r.rdata == b"" and r.rtype in READ
+    return r.rdata == b"" and r.rtype in READ | CHECKED
+
+
+def is_unchecked(r):
+    return r.rtype not in READ | CHECKED | PRIVATE
 
 
 def masked_header(m):
@@ -91,8 +98,11 @@ def is_bad_rdata(m, r):
 
 
 def has_bad_rdata(m):
-    return either(lambda r: r.rdata and r.rtype in READ
-                  and is_bad_rdata(m, r))(m)
+    def is_malformed(r):
+        if r.rtype in MIN_LENGTHS:
+            return len(r.rdata) < MIN_LENGTHS[r.rtype]
+        return r.rtype in READ | CHECKED and is_bad_rdata(m, r)
+    return either(lambda r: r.rdata and is_malformed(r))(m)
 
 
 def has_bad_opaque(m):
@@ -199,6 +209,10 @@ REFUSED = [
      "RFC 3007 3: configuration"),
     ("type that no key changes by default", BOTH, "type_denied", changes_apex,
      "configuration"),
+    ("RDATA that cannot be checked", BOTH, "type_unchecked", any_of(
+        a_prereq(lambda r: r.rclass == IN and is_unchecked(r)),
+        an_update(lambda r: r.rclass != ANY and is_unchecked(r))),
+     "configuration; it could hide a record"),
     ("name outside of the zone", BOTH, "out_of_zone", has_out_of_zone,
      "RFC 2136 3.2, 3.4.1.3"),
     ("TTL of a prerequisite", BOTH, "malformed", a_prereq(lambda r: r.ttl),
@@ -248,10 +262,8 @@ ACCEPTED = [
      "raises a peer error"),
     ("truncated MAC", BOTH, lambda m: len(m.tsig.mac) < 32,
      "RFC 8945 5.2.2.1, algorithm: configuration; both require full MACs"),
-    ("RDATA of types that are opaque here", BOTH, has_bad_opaque,
+    ("RDATA of types that are opaque here", "dnspython", has_bad_opaque,
      "RFC 3597; forwarded unchanged, for the targets to validate"),
-    ("RDATA that ldns reads", "ldns",
-     either(lambda r: r.rtype in LDNS_READS), "RFC 3597: the same"),
     ("additional data", BOTH,
      lambda m: len(m.additional) - len(opts(m)) > 1,
      "RFC 2136 2.6: neither forwarded nor parsed"),

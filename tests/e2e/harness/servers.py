@@ -101,7 +101,9 @@ def unconfined(program, directory):
 
 def canonical(rrset, rdata):
     """One record as text, in one form for all servers."""
-    text = rdata.to_text(chunksize=0)
+    has_chunksize = rrset.rdtype not in (
+        dns.rdatatype.EUI48, dns.rdatatype.EUI64, dns.rdatatype.OPENPGPKEY)
+    text = rdata.to_text(chunksize=0) if has_chunksize else rdata.to_text()
     if rrset.rdtype in (dns.rdatatype.PTR, dns.rdatatype.CNAME,
                         dns.rdatatype.NS, dns.rdatatype.MX, dns.rdatatype.SRV):
         text = text.lower()

@@ -101,7 +101,7 @@ BODIES = {
     **{name: body for body, name in dict(vectors()).items()},
     "empty": update(),
     "only-prerequisites": update(prereqs=[rr(H1, ANY, ANY, 0)]),
-    "unknown-types": update(rr(H1, OPAQUE), rr(H1, 65533, rdata=b"\1\xc0\x0c"),
+    "unknown-types": update(rr(H1, OPAQUE), rr(H1, 65399, rdata=b"\1\xc0\x0c"),
                             rr(H1, OPAQUE, NONE, 0, bytes(300))),
     "case": update(rr("H1.eXample.TEST", TXT, rdata=b"\3aBc"),
                    zone="Example.tEST"),

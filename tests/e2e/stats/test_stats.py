@@ -140,10 +140,13 @@ REFUSALS = [
      cases.OTHER_KEY),
     ("type_denied", lambda: sign(golden(updates=[wire.rr(wire.ZONE, 65402)])),
      "REFUSED", GOLDEN_KEY),
+    ("type_unchecked", lambda: sign(golden(updates=[wire.rr(wire.ZONE, 45)])),
+     "REFUSED", GOLDEN_KEY),
     ("out_of_zone", lambda: sign(golden(updates=[address("h.other.test")])),
      "NOTZONE", GOLDEN_KEY),
 ]
-KEY_CAUSES = {"type_denied": "acl_denied", "zone_denied": "acl_denied"}
+KEY_CAUSES = dict.fromkeys(("type_denied", "type_unchecked", "zone_denied"),
+                           "acl_denied")
 OF_KEYS = {"source_denied", "bad_sig", "bad_time", "bad_trunc", "acl_denied"}
 
 

@@ -9,10 +9,13 @@ import time
 
 import dns.message
 import dns.rcode
+import dns.rdata
+import dns.rdatatype
 import pytest
 
 import audit_lines
 import sync_rig
+import wire
 from client import TIMEOUT_S
 from pdns_backends import fixture_backends
 from relay import Link, is_update
@@ -97,8 +100,12 @@ def new_claims():
 
 
 def send_burst(daemon, updates, zone=FORWARD):
-    """Sends all updates at once, and returns their RCODEs."""
-    requests = [make_update(CLIENT_KEY, lines, zone) for lines in updates]
+    return exchange_burst(
+        daemon, [make_update(CLIENT_KEY, lines, zone) for lines in updates])
+
+
+def exchange_burst(daemon, requests):
+    """Sends all requests at once, and returns their RCODEs."""
     for number, request in enumerate(requests):
         request.id = number
     with daemon.udp_client() as client:
@@ -153,6 +160,19 @@ def test_record_that_a_policy_drops_is_dropped_alone(rig):
     compare_in_group(daemon, link, "add wpad 60 A 192.0.2.1")
     assert data(rig.servers[0]) == data(rig.control)
     assert not any(line.startswith("wpad.") for line in data(rig.control))
+
+
+def test_member_cannot_hide_a_record(rig):
+    daemon, link = start(rig, "pdns")
+    rdata = bytes(6) + wire.address(f"hidden.{FORWARD}")
+    attack = dns.rdata.GenericRdata(wire.IN, dns.rdatatype.L32, rdata)
+    for line in "add a 60 L32 1 192.0.2.1", "add b 60 HTTPS 1 www alpn=h2":
+        assert compare_in_group(daemon, link, line) == "NOERROR"
+    requests = [make_update(CLIENT_KEY, lines) for lines in new_claims()]
+    requests[-2].add("own", 60, attack)
+    assert exchange_burst(daemon, requests) == [
+        *["NOERROR"] * (BURST - 2), "FORMERR", "NOERROR"]
+    assert not any(line.startswith("hidden.") for line in data(rig.servers[0]))
 
 
 def test_later_member_does_not_rescue_an_mx_record(rig):

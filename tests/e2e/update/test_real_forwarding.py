@@ -96,11 +96,11 @@ class Site:
             for key in (KEY, random_key("one."), random_key("two."))]
         self.ports = (self.control.port, self.port)
 
-    def start(self, sync=False, groups=None, **settings):
+    def start(self, sync=False, groups=None, keys=KEYS, **settings):
         if sync:
             settings["sync_zones"] = [FORWARD]
         self.daemon = self.stack.enter_context(mux.Mux(
-            groups or [target(server) for server in self.targets], KEYS,
+            groups or [target(server) for server in self.targets], keys,
             listen_udp=f"{HOST}:{self.port}", listen_tcp=f"{HOST}:{self.port}",
             control_socket=True, **settings))
         self.daemon.ctl("wait")
@@ -538,9 +538,9 @@ def test_update_of_a_removed_zone_leaves_targets_up(site_of, kind):
 
 
 def malformed_update():
-    """An SVCB record without RDATA, a type that ddns-mux does not parse."""
+    """A CSYNC record without RDATA, a type that ddns-mux does not parse."""
     message = add()
-    message.add("svcb", 300, dns.rdata.GenericRdata(1, 64, b""))
+    message.add("csync", 300, dns.rdata.GenericRdata(1, 62, b""))
     return message
 
 
@@ -549,12 +549,14 @@ def malformed_update():
 def test_malformed_record_gets_formerr(site_of, kind, transport):
     """These servers do not sign that response."""
     site = site_of(kind)
-    site.start(groups=[target(s, transport=transport) for s in site.targets])
+    site.start(groups=[target(s, transport=transport) for s in site.targets],
+               keys=[key.config(types=["default", "CSYNC"]) for key in KEYS])
     for port in site.ports:
         with Udp((HOST, port)) as client:
             response = client.exchange(malformed_update().to_wire())
             assert response and rcode(response) == "FORMERR"
         assert send(port, add("host")) == "NOERROR"  # ends "failing"
+    site.daemon.wait_log("returned FORMERR")
     site.assert_like_control()
 
 

@@ -139,7 +139,7 @@ test_records_are_validated(void **state)
 enum { IN = 1, ANY = 2, NONE = 4, OTHER = 8, EVERY_CLASS = 15 };
 enum {
 	DATA = 1, /* opaque */
-	ADDRESS = 2, /* A: 4 octets */
+	FOUR_OCTETS = 2, /* valid with 4 octets, but not with none */
 	WITH_NAME = 4, /* both test RDATAs are malformed */
 	TYPE_IS_ANY = 8,
 	META = 16, /* meta-types other than ANY */
@@ -157,11 +157,11 @@ static const struct rule prereq_rules[] = {
     {EVERY_CLASS, EVERY_TYPE, YES, EITHER, EITHER, RCODE_FORMERR},
     {EVERY_CLASS, EVERY_TYPE, NO, EITHER, YES, RCODE_NOTZONE},
     {ANY | NONE, EVERY_TYPE, NO, YES, NO, RCODE_FORMERR},
-    {ANY | NONE, DATA | ADDRESS | WITH_NAME | TYPE_IS_ANY, NO, NO, NO,
+    {ANY | NONE, DATA | FOUR_OCTETS | WITH_NAME | TYPE_IS_ANY, NO, NO, NO,
 	RCODE_NOERROR},
     {IN, DATA, NO, EITHER, NO, RCODE_NOERROR},
-    {IN, ADDRESS, NO, YES, NO, RCODE_NOERROR},
-    {IN, ADDRESS | WITH_NAME, NO, EITHER, NO, RCODE_FORMERR},
+    {IN, FOUR_OCTETS, NO, YES, NO, RCODE_NOERROR},
+    {IN, FOUR_OCTETS | WITH_NAME, NO, EITHER, NO, RCODE_FORMERR},
     {OTHER, EVERY_TYPE, NO, EITHER, NO, RCODE_FORMERR},
     {EVERY_CLASS, META | TYPE_IS_ANY, NO, EITHER, NO, RCODE_FORMERR},
 };
@@ -177,8 +177,8 @@ static const struct rule update_rules[] = {
     {NONE, EVERY_TYPE, YES, EITHER, NO, RCODE_FORMERR},
     {OTHER, EVERY_TYPE, EITHER, EITHER, NO, RCODE_FORMERR},
     {IN | NONE, DATA, EITHER, EITHER, NO, RCODE_NOERROR},
-    {IN | NONE, ADDRESS, EITHER, YES, NO, RCODE_NOERROR},
-    {IN | NONE, ADDRESS | WITH_NAME, EITHER, EITHER, NO, RCODE_FORMERR},
+    {IN | NONE, FOUR_OCTETS, EITHER, YES, NO, RCODE_NOERROR},
+    {IN | NONE, FOUR_OCTETS | WITH_NAME, EITHER, EITHER, NO, RCODE_FORMERR},
 };
 
 struct cell {
@@ -189,13 +189,13 @@ static const struct cell classes[] = {{1, IN}, {255, ANY}, {254, NONE},
     {3, OTHER}, {4, OTHER}, {0, OTHER}, {2, OTHER}, {256, OTHER},
     {65535, OTHER}};
 
-static const struct cell types[] = {{1, ADDRESS}, {2, WITH_NAME},
+static const struct cell types[] = {{1, FOUR_OCTETS}, {2, WITH_NAME},
     {5, WITH_NAME}, {6, WITH_NAME}, {12, WITH_NAME}, {15, WITH_NAME},
-    {16, WITH_NAME}, {24, DATA}, {25, DATA}, {28, WITH_NAME}, {33, WITH_NAME},
-    {35, WITH_NAME}, {39, WITH_NAME}, {43, DATA}, {46, DATA}, {49, DATA},
-    {248, DATA}, {256, DATA}, {65280, DATA}, {65535, DATA}, {255, TYPE_IS_ANY},
-    {0, META}, {41, META}, {249, META}, {251, META}, {252, META}, {253, META},
-    {254, META}};
+    {16, WITH_NAME}, {24, DATA}, {25, FOUR_OCTETS}, {28, WITH_NAME},
+    {33, WITH_NAME}, {35, WITH_NAME}, {39, WITH_NAME}, {43, FOUR_OCTETS},
+    {46, DATA}, {49, FOUR_OCTETS}, {248, DATA}, {256, FOUR_OCTETS},
+    {65280, DATA}, {65535, DATA}, {255, TYPE_IS_ANY}, {0, META}, {41, META},
+    {249, META}, {251, META}, {252, META}, {253, META}, {254, META}};
 
 static const struct rule *
 find_rule(const struct rule *rules, size_t n, const struct rule *cell)
@@ -385,6 +385,16 @@ static const struct {
     {"NAPTR", 35, "0001 0002 0155 0353495000 c00c"},
     {"KX", 36, "0001 c00c"},
     {"DNAME", 39, "c00c"},
+    {"LOC", 29, "00121613 8b287200 80dbba00 00989680"},
+    {"SVCB alias", 64, "0000 016100"},
+    {"HTTPS alias", 65, "0000 00"},
+    {"NID", 104, "0001 0001000200030004"},
+    {"L32", 105, "0001 c0000201"},
+    {"L64", 106, "0001 0001000200030004"},
+    {"LP", 107, "0001 016100"},
+    {"EUI48", 108, "00005e005301"},
+    {"EUI64", 109, "00005eef10000001"},
+    {"ALIAS", 65401, "016100"},
 };
 
 /*
@@ -454,7 +464,33 @@ static const struct {
     {"TXT, an empty string", 16, "00", true},
     {"TXT, two strings", 16, "0141 00", true},
     {"TXT, the second too long", 16, "0141 02", false},
-    {"DHCID is opaque", 49, "c01e", true},
+    {"DHCID is opaque", 49, "000101 c01e", true},
+    {"SPF, a string too long", 99, "05", false},
+    {"CAA, the tag too long", 257, "00 0261", false},
+    {"LP, compressed", 107, "0001 c00c", false},
+    {"LP, pointer to the root", 107, "0000 c01e", false},
+    {"ALIAS, compressed", 65401, "0161 c00c", false},
+    {"SVCB, compressed", 64, "0001 c00c", false},
+    {"SVCB without parameters", 64, "0001 00", true},
+    {"SVCB, all kinds of value", 64,
+	"0001 00 0000 0002 0003 0001 0005 026832 0161 0002 0000 0003 0002 01bb"
+	"0004 0004 c0000201 0006 0010 20010db8000000000000000000000001"
+	"ff00 0001 c0",
+	true},
+    {"SVCB, alias with a parameter", 64, "0000 00 ff00 0000", false},
+    {"SVCB, key without a length", 64, "0001 00 ff00", false},
+    {"SVCB, value too long", 64, "0001 00 ff00 0002 00", false},
+    {"SVCB, empty mandatory", 64, "0001 00 0000 0000", false},
+    {"SVCB, odd mandatory", 64, "0001 00 0000 0001 00", false},
+    {"SVCB, empty alpn", 64, "0001 00 0001 0000", false},
+    {"SVCB, empty alpn-id", 64, "0001 00 0001 0001 00", false},
+    {"SVCB, alpn-id too long", 64, "0001 00 0001 0001 04 ff00 0000", false},
+    {"SVCB, no-default-alpn with a value", 64, "0001 00 0002 0001 00", false},
+    {"SVCB, long port", 64, "0001 00 0003 0003 000000", false},
+    {"SVCB, empty ipv4hint", 64, "0001 00 0004 0000", false},
+    {"SVCB, short ipv4hint", 64, "0001 00 0004 0002 c000", false},
+    {"SVCB, empty ipv6hint", 64, "0001 00 0006 0000", false},
+    {"SVCB, short ipv6hint", 64, "0001 00 0006 0004 20010db8", false},
     {"RRSIG is opaque", 46, "00", true},
     {"type 65280 is opaque", 65280, "1234c00c", true},
     {"type 65535 is opaque", 65535, "", true},
@@ -476,6 +512,31 @@ test_rdata_edge_cases_are_validated(void **state)
 	rd_fail(&failed);
 	assert_false(rdata_is_well_formed(TYPE_A, failed));
 	assert_false(rdata_is_well_formed(65280, failed));
+}
+
+/* The last field of these types takes the rest of the RDATA. */
+static void
+test_rdata_needs_minimum_length(void **state)
+{
+	static const struct row {
+		const char *name;
+		uint16_t type;
+		int min_len;
+	} minima[] = {{"KEY", 25, 4}, {"CERT", 37, 5}, {"DS", 43, 4},
+	    {"SSHFP", 44, 2}, {"DNSKEY", 48, 4}, {"DHCID", 49, 3},
+	    {"TLSA", 52, 3}, {"SMIMEA", 53, 3}, {"CDS", 59, 4},
+	    {"CDNSKEY", 60, 4}, {"OPENPGPKEY", 61, 1}, {"URI", 256, 4},
+	    {"CAA", 257, 2}};
+	const struct row *row;
+	int len;
+
+	(void)state;
+	for (row = minima; row < minima + NELEM(minima); row++) {
+		for (len = 0; len <= 2 * row->min_len; len++)
+			check_row_int(row->name,
+			    is_well_formed(row->name, row->type, "", len),
+			    len >= row->min_len);
+	}
 }
 
 static void
@@ -522,6 +583,7 @@ main(void)
 	    cmocka_unit_test(test_captured_kea_add_is_accepted),
 	    cmocka_unit_test(test_rdata_needs_exact_length),
 	    cmocka_unit_test(test_rdata_edge_cases_are_validated),
+	    cmocka_unit_test(test_rdata_needs_minimum_length),
 	    cmocka_unit_test(test_meta_types_are_recognised),
 	    cmocka_unit_test(test_change_after_parsing_is_formerr),
 	};

@@ -8,6 +8,7 @@
 
 #define APEX "example.test"
 #define HOST "h.example.test"
+#define PRCOUNT_OFFSET 6
 
 /* names and types are space-separated lists, or NULL if not set. */
 struct row {
@@ -106,9 +107,10 @@ read_settings(const struct row *row, struct conf_client *client)
 	}
 }
 
-/* Appends a record that deletes an RRset or, for type ANY, the name. */
+/* Appends a record without RDATA. */
 static void
-put_record(struct build_out *o, const char *owner, const char *type_name)
+put_in_class(struct build_out *o, const char *owner, const char *type_name,
+    uint16_t class)
 {
 	struct name name;
 	uint16_t type;
@@ -117,8 +119,15 @@ put_record(struct build_out *o, const char *owner, const char *type_name)
 	check_row(type_name, type_from_text(type_name, &type));
 	build_put(o, name.data, name.len);
 	build_uint(o, type, 2);
-	build_uint(o, CLASS_ANY, 2);
+	build_uint(o, class, 2);
 	build_uint(o, 0, 6);
+}
+
+/* Appends a record that deletes an RRset or, for type ANY, the name. */
+static void
+put_record(struct build_out *o, const char *owner, const char *type_name)
+{
+	put_in_class(o, owner, type_name, CLASS_ANY);
 }
 
 static void
@@ -226,13 +235,54 @@ test_prerequisites_are_checked_by_name(void **state)
 	(void)state;
 	read_settings(&row, &client);
 	begin(&o, 0);
-	build_patch(wire, 6, 1);
+	build_patch(wire, PRCOUNT_OFFSET, 1);
 	put_record(&o, HOST, "TXT");
 	assert_int_equal(check(&o, &client, &m), STAT_NO_CAUSE);
 	begin(&o, 0);
-	build_patch(wire, 6, 1);
+	build_patch(wire, PRCOUNT_OFFSET, 1);
 	put_record(&o, APEX, "A");
 	assert_int_equal(check(&o, &client, &m), STAT_NAME_DENIED);
+}
+
+static void
+test_unchecked_rdata_needs_a_listed_type(void **state)
+{
+	static const struct {
+		const char *types, *type;
+		enum msg_section section;
+		uint16_t class;
+		enum counter cause;
+	} cases[] = {
+	    {NULL, "TYPE45", MSG_UPDATE, CLASS_IN, STAT_TYPE_UNCHECKED},
+	    {NULL, "TYPE45", MSG_UPDATE, CLASS_NONE, STAT_TYPE_UNCHECKED},
+	    {NULL, "TYPE45", MSG_UPDATE, CLASS_ANY, STAT_NO_CAUSE},
+	    {"A ANY", "TYPE45", MSG_PREREQ, CLASS_IN, STAT_TYPE_UNCHECKED},
+	    {"A", "TYPE45", MSG_PREREQ, CLASS_NONE, STAT_NO_CAUSE},
+	    {"A", "TYPE45", MSG_PREREQ, CLASS_ANY, STAT_NO_CAUSE},
+	    {"TYPE45", "TYPE45", MSG_PREREQ, CLASS_IN, STAT_NO_CAUSE},
+	    {"default TYPE45", "TYPE45", MSG_UPDATE, CLASS_IN, STAT_NO_CAUSE},
+	    {NULL, "HTTPS", MSG_UPDATE, CLASS_IN, STAT_NO_CAUSE},
+	    {NULL, "TYPE65279", MSG_UPDATE, CLASS_IN, STAT_TYPE_UNCHECKED},
+	    {NULL, "TYPE65280", MSG_UPDATE, CLASS_IN, STAT_NO_CAUSE},
+	    {NULL, "TYPE65399", MSG_UPDATE, CLASS_IN, STAT_NO_CAUSE},
+	    {NULL, "TYPE65400", MSG_UPDATE, CLASS_IN, STAT_TYPE_UNCHECKED},
+	};
+	struct conf_client client;
+	uint8_t wire[1024];
+	struct build_out out = {wire, 0};
+	struct request req;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(cases); i++) {
+		read_settings(&(struct row){.types = cases[i].types}, &client);
+		begin(&out, cases[i].section == MSG_UPDATE);
+		build_patch(
+		    wire, PRCOUNT_OFFSET, cases[i].section == MSG_PREREQ);
+		put_in_class(&out, HOST, cases[i].type, cases[i].class);
+		check_row_int(
+		    cases[i].type, check(&out, &client, &req), cases[i].cause);
+	}
 }
 
 int
@@ -243,6 +293,7 @@ main(void)
 	    cmocka_unit_test(test_one_denied_record_denies_update),
 	    cmocka_unit_test(test_sync_metadata_is_reserved),
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
+	    cmocka_unit_test(test_unchecked_rdata_needs_a_listed_type),
 	};
 
 	conf_build(&conf, 0, NULL, 0);
