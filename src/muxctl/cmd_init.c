@@ -431,6 +431,8 @@ cmd_init_run(const char *file, char *key_file, const struct setup_zones *zones,
 	struct init init = {.file = file,
 	    .key_file = key_file,
 	    .client.key = INIT_CLIENT_KEY,
+	    /* A Kea that has a key may run without conflict resolution. */
+	    .client.leases_only = key_file == NULL,
 	    .zones = zones};
 	bool is_ok;
 	size_t i;

@@ -61,8 +61,11 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 		sbuf_addf(out, "    algorithm = \"%s\";\n", client->algorithm);
 	sbuf_add(out, "    zones = ");
 	add_zones(out, zones);
-	sbuf_add(out, "    types = [ " KEA_TYPES " ];\n"
-		      "    sources = \"127.0.0.1\"; };\n"
+	sbuf_add(out, "    types = [ " KEA_TYPES " ];\n");
+	if (client->leases_only)
+		sbuf_add(
+		    out, "    leases_only = true; # protects static names\n");
+	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
 		      "\n# The name servers, each with its own key.\n"
 		      "targets = (\n");
 	for (i = 0; i < ntargets; i++) {

@@ -12,6 +12,7 @@
 struct init_client {
 	char key[NAME_TEXT_MAX];
 	char algorithm[NAME_TEXT_MAX]; /* "": only the key file names it */
+	bool leases_only; /* the setting of that name */
 };
 
 /* A name server. Its strings need no escaping. */

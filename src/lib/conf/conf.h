@@ -117,6 +117,7 @@ struct conf_client {
 	unsigned max_records; /* see acl_max_records() in lib/request/acl.h */
 	unsigned require_confirmation;
 	enum conf_unconfirmed unconfirmed;
+	bool leases_only; /* forward names must be free, or have a DHCID */
 };
 
 /* The "transport" setting of a target. */

@@ -234,6 +234,11 @@ enum cause_flag {
 	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (data of this type cannot be checked); if you trust " \
 	    "the key with the whole zone, list the type in \"types\"") \
+	X(LEASES_ONLY, "leases_only", REJECTED, \
+	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    "REFUSED (the key has \"leases_only\", and the update could " \
+	    "change a static name); if Kea sent it, turn on Kea's " \
+	    "conflict resolution") \
 	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
 	    "REFUSED (too many records in one update for this key); " \
 	    "send fewer, or raise \"max_records\"") \

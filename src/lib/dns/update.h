@@ -46,8 +46,8 @@ enum rcode update_check(
 bool update_has_value(const struct rr *rr, bool is_prereq);
 
 /*
- * Sets *out, for logging, to the owner of the first update record or else of
- * the first prerequisite. Returns false if there is none or it is malformed.
+ * Sets *out to the owner of the first update record, or else of the first
+ * prerequisite. Returns false if there is none or it is malformed.
  */
 bool update_first_name(
     const uint8_t *wire, size_t len, const struct msg *msg, struct name *out);

@@ -33,11 +33,11 @@ is_custom(const struct zone_set *set, const struct name *default_name)
 }
 
 static bool
-has_custom_names(const struct conf_client *key)
+has_restricted_names(const struct conf_client *key)
 {
 	static const struct name any_name = {3, {1, '*'}};
 
-	return is_custom(&key->names, &any_name);
+	return key->leases_only || is_custom(&key->names, &any_name);
 }
 
 bool
@@ -57,7 +57,7 @@ acl_allows_type(
 	if (has_type(set->types, set->count, type))
 		return true;
 	/* A delegation takes over all names below it (RFC 1034 4.2.1). */
-	if (type == TYPE_NS && has_custom_names(req->client))
+	if (type == TYPE_NS && has_restricted_names(req->client))
 		return false;
 	/* Sync does not repair these, and some of them crash Knot 3.2. */
 	if (rdata_is_server_generated(type))
@@ -139,11 +139,45 @@ acl_max_records(const struct conf *conf, const struct conf_client *key)
 		return SIZE_MAX;
 	if (key->max_records != CONF_RECORDS_DEFAULT)
 		return key->max_records;
-	if (has_custom_names(key) || is_custom(&key->zones, &root) ||
+	if (has_restricted_names(key) || is_custom(&key->zones, &root) ||
 	    has_custom_types(&key->types))
 		return RECORDS_RESTRICTED;
 	/* It can overwrite the records of the other keys anyway. */
 	return SIZE_MAX;
+}
+
+static bool
+is_reverse_zone(const struct name *zone)
+{
+	static const struct name ipv4 = {14, "\7in-addr\4arpa"};
+	static const struct name ipv6 = {10, "\3ip6\4arpa"};
+
+	return name_is_subdomain(zone, &ipv4) || name_is_subdomain(zone, &ipv6);
+}
+
+/* Returns whether leases_only allows a record. The prerequisites must make the
+ * server test that its name is free or has a DHCID (RFC 4703 5.3, 5.5). */
+static bool
+is_part_of_lease(const struct request *req, const struct rr *rr, bool is_prereq)
+{
+	const unsigned lease_prereqs =
+	    PREREQ_NAME_NOT_IN_USE | PREREQ_DHCID_EXISTS | PREREQ_DHCID_EQUALS;
+	bool deletes_dhcid =
+	    !is_prereq && rr->type == TYPE_DHCID && rr->class != CLASS_IN;
+	struct name first;
+
+	/* Kea sends these without such a prerequisite. */
+	if (is_reverse_zone(&req->msg.zone) || deletes_dhcid)
+		return true;
+	/* Allow only one name, so that each prerequisite is about that name. */
+	if (!update_first_name(req->data, req->len, &req->msg, &first) ||
+	    !name_eq(&rr->owner, &first))
+		return false;
+	if ((req->forms.prereqs & lease_prereqs) != 0)
+		return true;
+	/* The name may be static, so allow no value even in a prerequisite.
+	 * Sync would give that RRset a new version, which can undo an edit. */
+	return is_prereq && !update_has_value(rr, is_prereq);
 }
 
 /* Returns the reason for denying a record, or STAT_NO_CAUSE. */
@@ -168,6 +202,8 @@ check_record(const struct conf *conf, const struct request *req,
 	if (may_hide_record &&
 	    !has_type(key->types.types, key->types.count, rr->type))
 		return STAT_TYPE_UNCHECKED;
+	if (key->leases_only && !is_part_of_lease(req, rr, is_prereq))
+		return STAT_LEASES_ONLY;
 	return STAT_NO_CAUSE;
 }
 

@@ -1,10 +1,10 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Access control within a zone: the "names" and "types" settings of a client's
- * key. One denied record rejects the whole update. Sync metadata
- * (_ddns-mux.ZONE) is denied to every key. So are names with a zero octet: Knot
- * 3.2 and PowerDNS with LMDB take it for a label boundary, and would change the
- * records of another name. No I/O.
+ * Access control within a zone: the settings "names", "types" and
+ * "leases_only" of a client's key. One denied record rejects the whole update.
+ * Sync metadata (_ddns-mux.ZONE) is denied to every key. So are names with a
+ * zero octet: Knot 3.2 and PowerDNS with LMDB take it for a label boundary, and
+ * would change the records of another name. No I/O.
  */
 #ifndef LIB_REQUEST_ACL_H
 #define LIB_REQUEST_ACL_H

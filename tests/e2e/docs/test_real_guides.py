@@ -252,7 +252,8 @@ def assert_no_false_reports(site, script):
     record = "60 DHCID AAIBY2/AuCccgoJbsaxcQc9TUapptP69lOjxfNuVAA2kjEA="
     site.kea.run(
         "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
-        f"'add UPPER.example.org {record}' 'add six.example.org {record}' "
+        f"'nxdomain UPPER.example.org' 'add UPPER.example.org {record}' send "
+        f"'nxdomain six.example.org' 'add six.example.org {record}' "
         "'add six.example.org 60 AAAA 2001:db8::6' send | "
         "nsupdate -v -k /etc/ddns-mux/kea-ddns-key.key")
     compare(site)

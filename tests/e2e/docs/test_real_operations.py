@@ -27,6 +27,16 @@ def add(site, label, kind="add", zone="example.org"):
     return name
 
 
+def add_admin_key(site):
+    site.kea.run("ddns-muxctl genkey admin | install -m 640 -g _ddns-mux "
+                 "/dev/stdin /etc/ddns-mux/admin.key")
+    site.edit(MUX_CONF, lambda text: re.sub(
+        r"(?s)incoming_tsig = (\{.*?\});",
+        r'incoming_tsig = (\1, { name = "admin."; key_file = "admin.key"; '
+        'zones = "example.org"; sources = "127.0.0.1"; });', text))
+    site.kea.run("ddns-muxctl reload")
+
+
 def holders(site, name, servers=SERVERS):
     return tuple(each for each in servers if holds(site.host(each), name))
 
@@ -186,6 +196,7 @@ def test_static_record_reaches_all_servers(site):
         site.command(command, edit.section)
     assert mail_addresses(site) == ["192.0.2.25"] * len(SERVERS)
     site.host("pdns-1").stop("pdns")
+    add_admin_key(site)
     site.do(update)
     site.restore()
     assert mail_addresses(site) == ["192.0.2.26"] * len(SERVERS)
@@ -202,7 +213,8 @@ def test_mass_deletion_is_reverted(empty_site):
             f"(echo server {server}; echo zone example.org; seq -f 'update "
             f"{verb} many%g.example.org 60 AAAA ::1' 20; echo send) | "
             f"nsupdate -v -k /etc/ddns-mux/{key}.key")
-    send("127.0.0.1 5320", "kea-ddns-key", "add")
+    add_admin_key(site)
+    send("127.0.0.1 5320", "admin", "add")
     compare(site)
     send("192.0.2.1", "ddns-mux-pdns-1", "delete")
     site.wait_log("conflict: 20 names are on pdns-2 but not on pdns-1")
@@ -231,13 +243,7 @@ def deploy_zone_files(site):
     old = kept + "moved A 198.51.100.32\ngone TXT bye\n"
     new = kept + "moved A 198.51.100.33\nnew TXT hello\n"
     load, send = guide.section("MAINTENANCE 2.4")
-    site.kea.run("ddns-muxctl genkey admin | install -m 640 -g _ddns-mux "
-                 "/dev/stdin /etc/ddns-mux/admin.key")
-    site.edit(MUX_CONF, lambda text: re.sub(
-        r"(?s)incoming_tsig = (\{.*?\});",
-        r'incoming_tsig = (\1, { name = "admin."; key_file = "admin.key"; '
-        'zones = "example.org"; sources = "127.0.0.1"; });', text))
-    site.kea.run("ddns-muxctl reload")
+    add_admin_key(site)
     lease = add(site, "undisturbed")
     for previous, text in ((EMPTY_ZONE, old), (old, new)):
         site.host("pdns-1").write("/root/example.com.zone", text.replace(

@@ -303,7 +303,7 @@ class Site:
             return sender.shell(
                 f"printf '%s\\n' 'server {server}' 'zone {zone}' "
                 f"'key {key['algorithm'][0]}:{name} {secret}' "
-                f"'update delete {owner} {rtype}' send | "
+                f"'nxdomain {owner}' 'delete {owner} {rtype}' send | "
                 f"nsupdate -u {UPDATE_TIMEOUT_S} -r 0").returncode == 0
         status_check.check(
             lambda: json.loads(host.shell("ddns-muxctl --json").stdout), send,

@@ -653,7 +653,12 @@ def dhcid(client, fqdn):
     return "000101" + digest.hexdigest().upper()
 
 
-def name_change(kind, client, fqdn, address, ttl=1200):
+# Before 2.6, Kea has only the first two, and selects them with a boolean.
+CONFLICT_MODES = ("check-with-dhcid", "no-check-with-dhcid",
+                  "check-exists-with-dhcid", "no-check-without-dhcid")
+
+
+def name_change(kind, client, fqdn, address, ttl=1200, mode=CONFLICT_MODES[0]):
     """A name change request as kea-dhcp4 and kea-dhcp6 write it."""
     return {
         "change-type": {"add": 0, "remove": 1}[kind],
@@ -664,14 +669,19 @@ def name_change(kind, client, fqdn, address, ttl=1200):
         "dhcid": dhcid(client, fqdn),
         "lease-expires-on": "20371231235959",
         "lease-length": ttl,
-        "use-conflict-resolution": True,
+        "use-conflict-resolution": mode.startswith("check"),
+        "conflict-resolution-mode": mode,
     }
 
 
 @functools.cache
-def kea_reads_secret_files():
+def kea_version():
     version = subprocess.check_output([find_program("kea-dhcp-ddns"), "-v"])
-    return tuple(map(int, version.split(b".")[:2])) >= (2, 6)
+    return tuple(map(int, version.split(b".")[:2]))
+
+
+def kea_reads_secret_files():
+    return kea_version() >= (2, 6)
 
 
 def kea_secret(secret, path, write):
@@ -696,6 +706,7 @@ class KeaD2(Server):
         self.digest_bits = digest_bits  # MAC length; 0: not truncated
         self.dns_server = (dns_host, dns_port)
         self.timeout_ms = timeout_ms
+        self.mode = CONFLICT_MODES[0]  # of the requests of exchange()
 
     def domain(self, zone):
         host, port = self.dns_server
@@ -758,7 +769,7 @@ class KeaD2(Server):
         """Sends one request and waits for D2 to log the result."""
         start = self.log_end()
         ident = dhcid(client, fqdn)
-        self.send(name_change(kind, client, fqdn, address))
+        self.send(name_change(kind, client, fqdn, address, mode=self.mode))
         found = wait_until(lambda: self.results(start).get(ident), timeout,
                            f"D2 logs a result for {fqdn}")
         return Outcome(found[0], self.log(start))

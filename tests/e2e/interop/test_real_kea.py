@@ -19,9 +19,10 @@ import pytest
 import mux
 import needs
 from relay import Link
-from servers import (FORWARD, HOST, REVERSE4, ZONES, KeaD2, Knot, PowerDNS,
-                     dhcid, free_port, name_change, random_key, send_update,
-                     wait_until, without_metadata, zone_at_start)
+from servers import (CONFLICT_MODES, FORWARD, HOST, REVERSE4, ZONES, KeaD2,
+                     Knot, PowerDNS, dhcid, free_port, kea_version, name_change,
+                     random_key, send_update, wait_until, without_metadata,
+                     zone_at_start)
 from shim import fixture_library, fixture_shim
 
 assert fixture_library and fixture_shim
@@ -239,44 +240,59 @@ def test_burst_of_leases_is_applied(site, transport):
 
 # The rights that "ddns-muxctl init" gives to Kea's key
 
-# Older versions of Kea have only the first two, and select them with a boolean.
-CONFLICT_MODES = ("check-with-dhcid", "no-check-with-dhcid",
-                  "check-exists-with-dhcid", "no-check-without-dhcid")
-
 
 @pytest.fixture
 def init_site(site):
     """A unit test compares this file with the output of init."""
     file = pathlib.Path(__file__).parents[2] / "unit/muxctl/expected/init"
-    types = re.search(r"types = (.*);", file.read_text())
-    s = site(incoming={"types": json.loads(types[1])},
-             sync_zones=list(ZONES), control_socket=True)
-    s.mux.ctl("wait")
-    return s
+    rights = {name: json.loads(value) for name, value in re.findall(
+        r"(types|leases_only) = (.*);", file.read_text())}
+
+    def make(mode=CONFLICT_MODES[0], **changes):
+        if mode not in CONFLICT_MODES[:2] and kea_version() < (2, 6):
+            pytest.skip("this conflict mode needs Kea 2.6")
+        s = site(incoming=rights | changes, sync_zones=list(ZONES),
+                 control_socket=True)
+        s.mux.ctl("wait")
+        s.d2.mode = mode
+        return s
+    return make
 
 
-def test_key_of_init_suffices_in_each_conflict_mode(init_site):
-    s = init_site
+def add_move_and_remove(s):
+    moved = LAPTOP_MOVED, (*LAPTOP_V6[:2], "2001:db8::11")
+    for one in (LAPTOP, LAPTOP_V6) * 2 + moved:  # the second time is a renewal
+        assert s.add(one).result == "ADD_SUCCEEDED"
+    assert {line.split()[-1] for line in s.servers[0].axfr()
+            if line.split()[2] in ("A", "AAAA")} == {one[2] for one in moved}
+    for one in LAPTOP, LAPTOP_V6, *moved:
+        assert s.remove(one).result == "REMOVE_SUCCEEDED"
+    s.wait_for_records(set())
 
-    def exchange(mode, kind, one):
-        start = s.d2.log_end()
-        s.d2.send({**name_change(kind, *one), "conflict-resolution-mode": mode,
-                   "use-conflict-resolution": mode.startswith("check")})
-        results = wait_until(lambda: s.d2.results(start), 60, "a result")
-        assert [*results.values()] == [[f"{kind.upper()}_SUCCEEDED"]], mode
 
-    for mode in CONFLICT_MODES:
-        for kind in ("add", "add", "remove"):  # the second one replaces
-            for one in (LAPTOP, LAPTOP_V6):
-                exchange(mode, kind, one)
+@pytest.mark.parametrize("mode", CONFLICT_MODES)
+def test_key_of_init_needs_conflict_resolution(init_site, mode):
+    s = init_site(mode)
+    if mode.startswith("no-check"):
+        assert s.add(LAPTOP).result == "ADD_FAILED"
         s.wait_for_records(set())
+        s.mux.wait_log("leases_only.* turn on Kea's conflict resolution")
+        s.d2.mode = CONFLICT_MODES[0]
+    add_move_and_remove(s)
+
+
+@pytest.mark.parametrize("mode", [mode for mode in CONFLICT_MODES
+                                  if mode.startswith("no-check")])
+def test_no_check_mode_needs_no_type_any(init_site, mode):
+    add_move_and_remove(init_site(mode, leases_only=False,
+                                  types=["A", "AAAA", "PTR", "DHCID"]))
 
 
 def test_key_of_init_cannot_add_other_types_or_empty_the_apex(init_site):
+    s = init_site(leases_only=False)  # as with --key-file
     for line in ("delete @", "delete @ MX", "add a 60 MX 10 b", "add a 60 NS b",
                  "add a 60 TXT b", "add a 60 CNAME b"):
-        assert send_update(init_site.mux.tcp[1], KEA_KEY, [line],
-                           FORWARD) == "REFUSED", line
+        assert send_update(s.mux.tcp[1], KEA_KEY, [line]) == "REFUSED", line
 
 
 # A target is down: clients are unaffected, and it is repaired afterwards

@@ -6,11 +6,16 @@ import signal
 import subprocess
 import time
 
+import dns.query
+import dns.rdata
+
 import mux
 import wire
-from servers import FORWARD, REVERSE4, KeaD2, name_change, random_key
-from sync_rig import (CLIENT_KEY, STATIC, claim, dhcid, eventually, fixture_rig,
-                      renew, restrict_types)
+from daemon_util import wait_for_counters
+from servers import (FORWARD, HOST, REVERSE4, KeaD2, make_update, name_change,
+                     random_key)
+from sync_rig import (CLIENT_KEY, KEY, STATIC, claim, dhcid, eventually,
+                      fixture_rig, renew, restrict_types)
 
 assert fixture_rig
 
@@ -29,6 +34,24 @@ def verdict(daemon, operand, status=1):
 
 def problems(daemon):
     return json.loads(daemon.ctl("--json", "status", status=None))["problems"]
+
+
+def test_refusal_names_leases_only(rig):
+    daemon, _ = rig.quick_start("pdns",
+                                keys=[CLIENT_KEY.config(leases_only=True)])
+    assert daemon.send("add laptop 60 A 192.0.2.100") == "REFUSED"
+    daemon.wait_log(rf'name=laptop\.{FORWARD} type=A: REFUSED .*"leases_only"')
+    wait_for_counters(daemon, lambda found: found["leases_only"] == 1)
+    eventually(lambda: [p["cause"] for p in problems(daemon)], ["leases_only"])
+    assert '"leases_only"' in look_up(daemon, "laptop", 1).splitlines()[-1]
+
+
+def test_malformed_opaque_record_is_shown(rig):
+    daemon, _ = rig.start("knot")
+    update = make_update(KEY, [])
+    update.add("odd", 60, dns.rdata.GenericRdata(wire.IN, wire.DHCID, b"\0"))
+    dns.query.tcp(update, HOST, port=rig.servers[0].port)
+    assert "DHCID AA==" in look_up(daemon, "odd", 1)
 
 
 def test_names_that_kea_did_not_get(rig):

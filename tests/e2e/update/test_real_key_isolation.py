@@ -21,8 +21,10 @@ from pdns_backends import LmdbPowerDNS
 from relay import Link
 from servers import (FORWARD, HOST, REVERSE4, KeaD2, name_change, random_key,
                      send_update, wait_until)
-from sync_rig import CLASSES, KEY, lookup, reconfigure
+from sync_rig import (CLASSES, CLIENT_KEY, KEY, KINDS, claim, dhcid,
+                      fixture_rig, lookup, reconfigure, release, renew)
 
+assert fixture_rig
 OTHER = "example.com."
 ACME_KEY, KEA_KEY = random_key("acme."), random_key("kea.")
 ACME_HOST, KEA_HOST = "127.0.0.8", HOST
@@ -114,6 +116,43 @@ def test_response_has_no_records_of_another_zone(launch, start, kind):
         assert found and response.rcode() == dns.rcode.NOERROR
         assert all(str(rrset.name).endswith(FORWARD) for rrset in found), name
     assert len(lookup(port, "local", "A", KEA_KEY).answer) == 2
+
+
+# leases_only
+
+
+def attacks_on(name):
+    """Yields updates that combine a change of the name with a prerequisite."""
+    prereqs = [[], ["nxdomain free"], ["yxrrset laptop DHCID"],
+               claim("free", "one"), [f"delete {name} DHCID"],
+               [f"nxdomain {name}"], [f"yxdomain {name}"],
+               [f"yxrrset {name} DHCID"], [f"nxrrset {name} DHCID"],
+               [f"yxrrset {name} {dhcid('one')}"]]
+    for lines, change in itertools.product(prereqs, (
+            f"delete {name}", f"delete {name} A",
+            f"add {name} 60 A 192.0.2.66", f"add {name} 0 {dhcid('one')}")):
+        yield *lines, change
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("synced", [[], [FORWARD]], ids=["plain", "synced"])
+def test_leases_only_protects_static_names(rig, kind, synced):
+    """Neither a wildcard nor an alias lends its DHCID to a static name."""
+    daemon, server = rig.start(kind, sync_zones=synced,
+                               keys=[CLIENT_KEY.config(leases_only=True)])
+    rig.edit(server, "add _dmarc 60 TXT v=DMARC1", "add alias 60 CNAME laptop")
+    for name in "laptop", "*", "wpad", "covered.apps":
+        daemon.update(*claim(name, "one"))
+    for name in ("@", "WWW", "_dmarc", "alias", "branch", "ns.branch", "old",
+                 "occluded.branch", "*.apps"):
+        for lines in attacks_on(name):
+            assert daemon.send(*lines) != "NOERROR", lines
+    # A name that has no records of its own is free.
+    assert daemon.send("nxdomain _tcp", "add _tcp 60 NS laptop") == "REFUSED"
+    daemon.update("nxdomain _tcp", "delete _tcp")
+    daemon.update(*renew("laptop", "one"))
+    daemon.update(*release("laptop", "one"))
+    rig.verify(daemon)
 
 
 # Unsigned queries

@@ -11,7 +11,8 @@ test_conf_matches_expected_file(void **state)
 	    {"ns1", "192.0.2.1", "ddns-mux-ns1"},
 	    {"ns2", "[2001:db8::2]:53", "ddns-mux-ns2"},
 	};
-	static const struct init_client client = {.key = INIT_CLIENT_KEY};
+	static const struct init_client client = {
+	    .key = INIT_CLIENT_KEY, .leases_only = true};
 	struct name names[2];
 	struct setup_zones zones = {names, NELEM(names)};
 	char text[EXPECTED_SIZE];

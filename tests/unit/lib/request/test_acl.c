@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests a key's "names" and "types" ACLs. */
+/* Tests a key's "names", "types" and "leases_only". */
 #include "lib/request/acl.h"
 
 #include "lib/dns/text.h"
@@ -285,6 +285,81 @@ test_unchecked_rdata_needs_a_listed_type(void **state)
 	}
 }
 
+/* Records in hexadecimal. Each is an owner, followed by one of the others. */
+#define AT_H "0168c00c"
+#define AT_UPPER_H "0148c00c"
+#define AT_W "0177c00c"
+#define NAME_ANY "00ff 00ff 00000000 0000"
+#define NAME_NONE "00ff 00fe 00000000 0000"
+#define A_IN "0001 0001 00000000 0004 c0000201"
+#define A_ANY "0001 00ff 00000000 0000"
+#define A_NONE "0001 00fe 00000000 0000"
+#define NS_IN "0002 0001 00000000 0001 00"
+#define DHCID_IN "0031 0001 00000000 0004 00010100"
+#define DHCID_ANY "0031 00ff 00000000 0000"
+#define DHCID_NONE "0031 00fe 00000000 0000"
+#define DHCID_NONE_VALUE "0031 00fe 00000000 0004 00010100"
+
+static const struct lease_row {
+	const char *name, *zone;
+	unsigned nprereqs, nupdates;
+	const char *records;
+	enum counter cause;
+} lease_rows[] = {
+    {"not in use", APEX, 1, 2, AT_H NAME_NONE AT_UPPER_H A_IN AT_H DHCID_IN,
+	STAT_NO_CAUSE},
+    {"DHCID equals", APEX, 1, 1, AT_H DHCID_IN AT_H NAME_ANY, STAT_NO_CAUSE},
+    {"DHCID exists", APEX, 1, 1, AT_H DHCID_ANY AT_H A_ANY, STAT_NO_CAUSE},
+    {"last step of check-exists", APEX, 1, 1, AT_H A_NONE AT_H DHCID_ANY,
+	STAT_NO_CAUSE},
+    {"two DHCIDs deleted", APEX, 0, 2, AT_H DHCID_ANY AT_W DHCID_NONE_VALUE,
+	STAT_NO_CAUSE},
+    {"reverse, IPv4", "10.IN-ADDR.arpa", 0, 1, AT_H NAME_ANY, STAT_NO_CAUSE},
+    {"reverse, IPv6", "2.ip6.arpa", 0, 1, AT_H NAME_ANY, STAT_NO_CAUSE},
+    {"not reverse", "home.arpa", 0, 1, AT_H NAME_ANY, STAT_LEASES_ONLY},
+    {"no prerequisite", APEX, 0, 1, AT_H A_IN, STAT_LEASES_ONLY},
+    {"DHCID added", APEX, 0, 1, AT_H DHCID_IN, STAT_LEASES_ONLY},
+    {"in use", APEX, 1, 1, AT_H NAME_ANY AT_H A_IN, STAT_LEASES_ONLY},
+    {"no DHCID", APEX, 1, 1, AT_H DHCID_NONE AT_H A_IN, STAT_LEASES_ONLY},
+    {"DHCID of another name", APEX, 1, 1, AT_H DHCID_ANY AT_W A_IN,
+	STAT_LEASES_ONLY},
+    {"second name", APEX, 1, 2, AT_H NAME_NONE AT_H A_IN AT_W A_IN,
+	STAT_LEASES_ONLY},
+    {"more than the DHCID deleted", APEX, 0, 2, AT_H DHCID_ANY AT_H A_ANY,
+	STAT_LEASES_ONLY},
+    {"static value required", APEX, 1, 1, AT_W A_IN AT_W DHCID_ANY,
+	STAT_LEASES_ONLY},
+    {"delegation", APEX, 1, 1, AT_H NAME_NONE AT_H NS_IN, STAT_TYPE_DENIED},
+};
+
+static void
+test_leases_only_needs_a_prerequisite(void **state)
+{
+	static const struct conf_client client = {.leases_only = true};
+	const struct lease_row *row;
+	uint8_t wire[1024];
+	struct request req;
+	struct name zone;
+
+	(void)state;
+	for (row = lease_rows; row < lease_rows + NELEM(lease_rows); row++) {
+		struct build_out out = {wire, 0};
+
+		begin(&out, row->nupdates);
+		build_patch(wire, PRCOUNT_OFFSET, row->nprereqs);
+		out.len = DNS_HEADER_LEN;
+		build_name(row->zone, &zone);
+		build_put(&out, zone.data, zone.len);
+		build_hex(&out, "0006 0001");
+		build_hex(&out, row->records);
+		build_request(&req, wire, out.len);
+		req.client = &client;
+		check_row_int(row->name,
+		    update_check(wire, &req.msg, &req.forms), RCODE_NOERROR);
+		check_row_int(row->name, acl_check(&conf, &req), row->cause);
+	}
+}
+
 int
 main(void)
 {
@@ -294,6 +369,7 @@ main(void)
 	    cmocka_unit_test(test_sync_metadata_is_reserved),
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	    cmocka_unit_test(test_unchecked_rdata_needs_a_listed_type),
+	    cmocka_unit_test(test_leases_only_needs_a_prerequisite),
 	};
 
 	conf_build(&conf, 0, NULL, 0);
