@@ -17,7 +17,15 @@
 #define ATTEMPTS 3 /* concurrent updates make guards fail */
 #define SETTLE_US 1000000 /* maximum delay between transfers, if synced */
 
+/* What sync_zone() does with a zone. */
+enum run_mode {
+	RUN_NAMED, /* copies it, whatever that deletes */
+	RUN_CHECK, /* only reports whether copying it would delete too much */
+	RUN_UNNAMED /* copies it, unless that would delete too much */
+};
+
 struct run {
+	enum run_mode mode;
 	const struct cmd_sync_options *options;
 	struct session *session;
 	struct name zone;
@@ -214,6 +222,10 @@ confirm(const struct run *run)
 		    targets[t].name);
 	printf("; names to change: %zu; %s has %zu\n", run->plan.nnames,
 	    targets[run->plan.source].name, run->diff.nnames[run->plan.source]);
+	TARGETS_FOREACH (t,
+	    targets_without(run->plan.targets, targets_only(run->plan.source)))
+		printf("; names that %s will lose: %zu\n", targets[t].name,
+		    run->plan.nlost[t]);
 	warn_of_source(run);
 	return !run->options->is_dry_run &&
 	       ctl_client_confirm(run->options->is_confirmed);
@@ -239,6 +251,29 @@ print_json(const struct run *run, enum differences_status status)
 	    &json, "comparison", run->session, &run->diff, status);
 	json_end_object(&json);
 	return (int)status;
+}
+
+/* Returns false, after printing why, if the plan deletes so much that the
+ * operator must name the zone. */
+static bool
+check_risk(const struct run *run)
+{
+	enum reconcile_risk risk = reconcile_find_risk(&run->plan, &run->diff);
+	const char *source = run->options->source;
+	char zone[NAME_TEXT_MAX];
+
+	if (risk == RISK_NONE)
+		return true;
+	(void)name_text(&run->zone, zone);
+	(void)fflush(stdout);
+	fprintf(stderr,
+	    "ddns-muxctl: %s: copying from %s would %s; if you mean that, run "
+	    "\"ddns-muxctl sync %s --from %s\"\n",
+	    zone, source,
+	    risk == RISK_EMPTY_ZONE ? "empty the zone"
+				    : "delete records of many names",
+	    zone, source);
+	return false;
 }
 
 /* Compares and writes once. Returns the exit status, or COMPARE_AGAIN. */
@@ -267,8 +302,12 @@ attempt(struct run *run, bool may_write)
 	for (i = 0; i < run->diff.count; i++)
 		reconcile_name(&run->plan, &run->diff, &run->diff.names[i],
 		    wall_ms(), arc4random());
+	if (run->mode != RUN_NAMED && !check_risk(run))
+		return EXIT_CTL_ERROR;
 	is_equal =
 	    run->plan.nnames == 0 && targets_is_empty(run->plan.wrong_markers);
+	if (run->mode == RUN_CHECK)
+		return is_equal ? ZONE_EQUAL : ZONE_DIFFERENT;
 	if (run->is_json)
 		return print_json(run, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {
@@ -308,12 +347,13 @@ parse_name(struct run *run, const struct conf *conf)
 
 static int
 sync_zone(struct session *session, const struct name *zone,
-    const struct cmd_sync_options *options, bool is_json)
+    const struct cmd_sync_options *options, enum run_mode mode, bool is_json)
 {
 	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source =
 	    conf_find_target(session->conf, options->source);
-	struct run run = {.options = options,
+	struct run run = {.mode = mode,
+	    .options = options,
 	    .session = session,
 	    .zone = *zone,
 	    .is_json = is_json,
@@ -347,6 +387,9 @@ sync_zone(struct session *session, const struct name *zone,
 		if (run.ncomparisons > 0)
 			run.plan.previous = fresh.plan.planned;
 		diff_free(&fresh.diff);
+		/* A failed transfer is reported when the zone is copied. */
+		if (mode == RUN_CHECK)
+			return status;
 		if (run.plan.is_synced && !options->is_dry_run)
 			ctl_client_notify(
 			    session->conf->control_socket, verify);
@@ -356,9 +399,10 @@ sync_zone(struct session *session, const struct name *zone,
 	return status;
 }
 
-/* Copies each synced zone that the source has. Returns the worst status. */
+/* Handles each synced zone that the source has. Returns the worst status. */
 static int
-sync_all_zones(struct session *session, const struct cmd_sync_options *options)
+sync_all_zones(struct session *session, const struct cmd_sync_options *options,
+    enum run_mode mode)
 {
 	const struct conf_target *source =
 	    conf_find_target(session->conf, options->source);
@@ -374,8 +418,11 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options)
 		if (!zone_set_covers(&source->zones, &zones->names[i]))
 			continue;
 		has_zone = true;
-		printf("; zone %s\n", name_text(&zones->names[i], text));
-		status = sync_zone(session, &zones->names[i], options, false);
+		if (mode != RUN_CHECK)
+			printf(
+			    "; zone %s\n", name_text(&zones->names[i], text));
+		status =
+		    sync_zone(session, &zones->names[i], options, mode, false);
 		worst = status > worst ? status : worst;
 	}
 	if (!has_zone)
@@ -390,10 +437,16 @@ cmd_sync_run(struct session *session, const char *zone,
 {
 	struct name named;
 
-	if (zone == NULL)
-		return sync_all_zones(session, options);
+	if (zone == NULL) {
+		/* Check all zones first: if one shows that the source is the
+		 * wrong server, the others must not be copied either. */
+		if (sync_all_zones(session, options, RUN_CHECK) ==
+		    EXIT_CTL_ERROR)
+			return ctl_client_fail("sync", "nothing changed");
+		return sync_all_zones(session, options, RUN_UNNAMED);
+	}
 	if (!name_from_text(zone, &named))
 		return ctl_client_fail(zone, "invalid zone name");
 	name_lower(&named);
-	return sync_zone(session, &named, options, is_json);
+	return sync_zone(session, &named, options, RUN_NAMED, is_json);
 }

@@ -28,7 +28,9 @@ struct cmd_sync_options {
  * an error if the zone, the source or the name cannot be used.
  *
  * If zone is NULL, copies all synced zones of the source, and returns the worst
- * status. Neither is_json nor options->name may then be set.
+ * status. Neither is_json nor options->name may then be set. If any zone
+ * would be emptied or have a mass deletion, changes nothing and returns
+ * EXIT_CTL_ERROR.
  */
 int cmd_sync_run(struct session *session, const char *zone,
     const struct cmd_sync_options *options, bool is_json);

@@ -51,19 +51,13 @@ is_lacking(const struct diff_versions *versions,
 	       targets_overlap(having, newest);
 }
 
-/*
- * Returns whether edits delete RRsets while the source lacks too many. An
- * operator loads a truncated zone into the source, and the marker survives. As
- * edits, the missing records would be deleted from all other targets too.
- * Test: test_mass_deletion, "11 of 11".
- */
-static bool
-is_mass_deletion(const struct edit_view *view, const struct diff *diff)
+struct edit_loss
+edit_measure_loss(const struct edit_view *view, const struct diff *diff)
 {
 	size_t i, t, source = view->source, nlacking = 0, nowners = 0;
 	const struct diff_record *rrset;
 	struct diff_versions versions;
-	bool has_deletion = false;
+	struct edit_loss loss = {.has_deletion = false};
 
 	for (i = 0; i < diff->count; i++) {
 		bool has_lacking = false;
@@ -84,7 +78,7 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 			has_lacking = true;
 			if (!targets_is_empty(
 				find_edited(&versions, rrset, source)))
-				has_deletion = true;
+				loss.has_deletion = true;
 		}
 		if (has_lacking)
 			nlacking++;
@@ -93,13 +87,28 @@ is_mass_deletion(const struct edit_view *view, const struct diff *diff)
 		if (diff->nowners[t] > nowners)
 			nowners = diff->nowners[t];
 	}
+	loss.exceeds_limit = nlacking > EDIT_DELETIONS_ALLOWED &&
+			     nlacking > nowners / EDIT_DELETIONS_DIVISOR;
+	return loss;
+}
+
+/*
+ * Returns whether edits delete RRsets while the source lacks too many. An
+ * operator loads a truncated zone into the source, and the marker survives. As
+ * edits, the missing records would be deleted from all other targets too.
+ * Test: test_mass_deletion, "11 of 11".
+ */
+static bool
+is_mass_deletion(const struct edit_view *view, const struct diff *diff)
+{
+	struct edit_loss loss = edit_measure_loss(view, diff);
+
 	/*
 	 * The source returns from an outage, and lacks many leases. If no edit
 	 * deletes anything, there is no reason to stop copying its edits.
 	 * Test: test_missed_leases_are_no_mass_deletion.
 	 */
-	return has_deletion && nlacking > EDIT_DELETIONS_ALLOWED &&
-	       nlacking > nowners / EDIT_DELETIONS_DIVISOR;
+	return loss.has_deletion && loss.exceeds_limit;
 }
 
 bool

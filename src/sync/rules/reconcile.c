@@ -3,6 +3,8 @@
 
 #include <assert.h>
 
+#include "sync/rules/edit.h"
+
 /*
  * A mux whose clock was ahead has written a name. That version would pass for
  * an update that has arrived during the command, so the operator could not
@@ -203,6 +205,22 @@ raise_changed(struct reconcile *reconcile, struct diff_name *name,
 	return may_write;
 }
 
+/* Counts the name for each target that loses all its records of that name. */
+static void
+count_loss(struct reconcile *reconcile, const struct diff_name *name)
+{
+	target_set having = TARGETS_EMPTY;
+	const struct diff_record *record;
+	size_t t;
+
+	for (record = name->records; record != NULL; record = record->next)
+		having |= record->targets;
+	if (targets_contain(having, reconcile->source))
+		return;
+	TARGETS_FOREACH (t, having & name->repair.targets)
+		reconcile->nlost[t]++;
+}
+
 void
 reconcile_name(struct reconcile *reconcile, const struct diff *diff,
     struct diff_name *name, uint64_t now_ms, uint32_t random)
@@ -250,4 +268,23 @@ reconcile_name(struct reconcile *reconcile, const struct diff *diff,
 	} else {
 		name->is_selected = false;
 	}
+	count_loss(reconcile, name);
+}
+
+enum reconcile_risk
+reconcile_find_risk(const struct reconcile *reconcile, const struct diff *diff)
+{
+	/* Use no floor, so that only a stamp explains a missing name. The
+	 * source's marker may be unrelated to the other copies. */
+	const struct edit_view view = {
+	    .source = reconcile->source, .read = reconcile->targets};
+	bool is_source_empty = diff->nowners[reconcile->source] == 0;
+	size_t t;
+
+	TARGETS_FOREACH (t, reconcile->targets) {
+		if (is_source_empty && reconcile->nlost[t] > 0)
+			return RISK_EMPTY_ZONE;
+	}
+	return edit_measure_loss(&view, diff).exceeds_limit ? RISK_MASS_DELETION
+							    : RISK_NONE;
 }

@@ -30,10 +30,14 @@ struct reconcile {
 	struct marker marker; /* the correct one; zeroed if there is none */
 	target_set wrong_markers; /* targets whose marker must be replaced */
 	size_t nnames; /* names that differ, or have invalid metadata */
+	size_t nlost[CONF_TARGETS_MAX]; /* names that each target loses */
 	size_t nreverted; /* RRsets with a higher version than the source's */
 	size_t nupdated; /* names that differ only by newer updates */
 	struct version_range planned; /* contains all new versions */
 };
+
+/* Whether a plan deletes so much that its source may be the wrong one. */
+enum reconcile_risk { RISK_NONE, RISK_MASS_DELETION, RISK_EMPTY_ZONE };
 
 /* Raises start_version to the versions that are ahead of now_ms (Unix time).
  * Call it for the command's first comparison only. */
@@ -53,5 +57,9 @@ void reconcile_markers(struct reconcile *reconcile, const struct diff *diff);
  */
 void reconcile_name(struct reconcile *reconcile, const struct diff *diff,
     struct diff_name *name, uint64_t now_ms, uint32_t random);
+/* Returns the risk of a plan for a whole zone, after reconcile_name(). For a
+ * mass deletion, see doc/design/SYNC.md 2, rule 7. */
+enum reconcile_risk reconcile_find_risk(
+    const struct reconcile *reconcile, const struct diff *diff);
 
 #endif

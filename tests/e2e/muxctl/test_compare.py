@@ -299,6 +299,8 @@ update delete h2.{ZONE}. 300 IN A 192.0.2.1
 ; {ZONE}.: at t2 t3
 update add h1.{ZONE}. 300 IN A 192.0.2.1
 ; names to change: 2; t1 has 1
+; names that t2 will lose: 1
+; names that t3 will lose: 0
 """
 
 

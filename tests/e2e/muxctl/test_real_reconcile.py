@@ -31,6 +31,26 @@ def set_marker(text):
     return "delete _ddns-mux TXT", f'add _ddns-mux 1 TXT "{text}"'
 
 
+@contextlib.contextmanager
+def at_prompt(command, answer="y", status=0):
+    """The block runs between the comparison and the first write."""
+    ours, terminal = pty.openpty()
+    with subprocess.Popen(
+            command, stdin=terminal, stderr=terminal,
+            stdout=subprocess.DEVNULL) as process, open(
+                ours, "r+b", buffering=0) as screen:
+        os.close(terminal)
+        shown = bytearray()
+        while b"[y/N]" not in shown:
+            shown += screen.read(4096)
+        yield shown
+        screen.write(f"{answer}\n".encode() * 3)
+        with contextlib.suppress(OSError):
+            while more := screen.read(4096):
+                shown += more
+        assert process.wait(TIMEOUT_S) == status, shown
+
+
 class Site:
     """One zone on some servers, and a daemon."""
 
@@ -85,31 +105,15 @@ class Site:
         assert all(self.data(name) == wanted for name in self.servers)
         return output
 
-    @contextlib.contextmanager
     def at_prompt(self, source, answer="y", status=0):
-        """The block runs between the comparison and the first write."""
-        ours, terminal = pty.openpty()
-        with subprocess.Popen(
-                [mux.CTL, "-f", self.daemon.file, "sync", self.zone, "--from",
-                 source], stdin=terminal, stderr=terminal,
-                stdout=subprocess.DEVNULL) as process, open(
-                    ours, "r+b", buffering=0) as screen:
-            os.close(terminal)
-            shown = bytearray()
-            while b"[y/N]" not in shown:
-                shown += screen.read(4096)
-            yield shown
-            screen.write(f"{answer}\n".encode() * 3)
-            with contextlib.suppress(OSError):
-                while more := screen.read(4096):
-                    shown += more
-            assert process.wait(TIMEOUT_S) == status, shown
+        return at_prompt([mux.CTL, "-f", self.daemon.file, "sync", self.zone,
+                          "--from", source], answer, status)
 
 
 @pytest.fixture(scope="module", name="farm")
 def fixture_farm(tmp_path_factory):
     directory = tmp_path_factory.mktemp("resolve")
-    zones = [f"z{number}.example." for number in range(40)]
+    zones = [f"z{number}.example." for number in range(50)]
     with contextlib.ExitStack() as exit_stack:
         yield {name: exit_stack.enter_context(kind(directory / name, [KEY],
                                                    zones))
@@ -355,3 +359,52 @@ def test_sync_without_a_zone_copies_all_synced_zones(farm, tmp_path):
     assert data(other, unsynced) != data(source, unsynced)
     done = sync(0, sync_zones=["not-on-the-source.test.", *synced])
     assert done.stdout.count(VERIFIED) == len(synced)
+
+
+def two_zones(farm, directory, kind):
+    """Returns a configuration file, its two servers and its two zones. Only
+    ns1 has the name "own" in the first zone."""
+    servers, zones = farm
+    ns1, ns2 = servers[kind], servers["pdns2"]
+    names = [next(zones), next(zones)]
+    for server in ns1, ns2:
+        server.edit("add both 60 TXT x", zone=names[0])
+    ns1.edit("add own 60 TXT x", zone=names[0])
+    return mux.write_secret(directory / "conf", mux.config_text(
+        [ns1.as_target("ns1"), ns2.as_target("ns2")],
+        sync_zones=names)), ns1, ns2, names
+
+
+@pytest.mark.parametrize("kind, nkept, nlost, text", [
+    ("pdns", 0, 1, "empty the zone"), ("bind", 0, 20, "empty the zone"),
+    ("knot", 1, 11, "delete records of many names")])
+def test_wrong_source_changes_no_zone(farm, tmp_path, kind, nkept, nlost, text):
+    """The first zone alone would not show the mistake."""
+    file, ns1, ns2, zones = two_zones(farm, tmp_path, kind)
+    lines = [f"add h{n} 60 TXT x" for n in range(nkept + nlost)]
+    ns1.edit(*lines, zone=zones[1])
+    ns2.edit(*lines[:nkept], zone=zones[1])
+
+    def everything():
+        return [server.axfr(zone) for server in (ns1, ns2) for zone in zones]
+    before = everything()
+    error = muxctl(file, "sync", "--from", "ns2", "--yes", status=3).stderr
+    assert everything() == before
+    assert f"{zones[1]}: copying from ns2 would {text}" in error
+
+    advice, = re.findall('"ddns-muxctl (.*)"', error)
+    question = muxctl(file, *advice.split(), status=1).stdout
+    assert f"; names that ns1 will lose: {nlost}\n" in question
+    muxctl(file, *advice.split(), "--yes")
+    muxctl(file, "sync", "--from", "ns2", "--yes")
+    assert all(data(ns1, zone) == data(ns2, zone) for zone in zones)
+
+
+def test_zone_that_is_emptied_after_the_check_is_not_copied(farm, tmp_path):
+    file, ns1, ns2, zones = two_zones(farm, tmp_path, "pdns")
+    for server in ns1, ns2:
+        server.edit("add www 60 TXT x", zone=zones[1])
+    before = data(ns1, zones[1])
+    with at_prompt([mux.CTL, "-f", file, "sync", "--from", "ns2"], status=3):
+        ns2.edit("delete www", zone=zones[1])
+    assert data(ns1, zones[1]) == before

@@ -2,6 +2,8 @@
 /* The plan of "ddns-muxctl sync". The source is target 1. */
 #include "sync/rules/reconcile.h"
 
+#include <stdio.h>
+
 #include "hex.h"
 #include "plan_build.h"
 
@@ -172,12 +174,88 @@ test_names_are_reconciled(void **state)
 	}
 }
 
+/* Target 0 has nnames names, and the source lacks the first nmissing. */
+static const struct risk_row {
+	const char *name;
+	unsigned nnames, nmissing;
+	enum reconcile_risk risk;
+	size_t nlost;
+	/* At the missing names; each may be NULL. */
+	const char *source_stamp, *other_stamp, *source_record;
+} risk_rows[] = {
+    {"both are empty", 0, 0, RISK_NONE, .nlost = 0},
+    {"1 of 1", 1, 1, RISK_EMPTY_ZONE, .nlost = 1},
+    {"only a stamp is left", 1, 1, RISK_EMPTY_ZONE, 1, .source_stamp = "*50"},
+    {"10 of 11", 11, 10, RISK_NONE, .nlost = 10},
+    {"11 of 12", 12, 11, RISK_MASS_DELETION, .nlost = 11},
+    {"20 of 200", 200, 20, RISK_NONE, .nlost = 20},
+    {"deleted by clients", 12, 11, RISK_NONE, 11, .source_stamp = "*50"},
+    {"missed leases", 12, 11, RISK_MASS_DELETION, 11, .other_stamp = "a50"},
+    {"a lease during the command", 1, 1, RISK_NONE, .other_stamp = "a200"},
+    {"other addresses", 12, 11, RISK_NONE, .source_record = "a2"},
+    {"other types", 12, 11, RISK_MASS_DELETION, .source_record = "t1"},
+};
+
+static void
+transfer_risk_row(struct diff *diff, const struct risk_row *row)
+{
+	char text[NAME_TEXT_MAX];
+	struct name name;
+	unsigned i;
+
+	for (i = 0; i < row->nnames; i++) {
+		snprintf(text, sizeof(text), "h%u.example.test", i);
+		name = name_of(text);
+		transfer_rr(diff, 0, rr_of(&name, "a1"));
+		if (i >= row->nmissing)
+			transfer_rr(diff, SOURCE, rr_of(&name, "a1"));
+		else if (row->source_record != NULL)
+			transfer_rr(
+			    diff, SOURCE, rr_of(&name, row->source_record));
+		else if (row->source_stamp != NULL)
+			transfer_rr(
+			    diff, SOURCE, stamp_rr(&name, row->source_stamp));
+		else if (row->other_stamp != NULL)
+			transfer_rr(diff, 0, stamp_rr(&name, row->other_stamp));
+	}
+}
+
+static void
+test_large_deletions_are_a_risk(void **state)
+{
+	const struct risk_row *row;
+	size_t i;
+
+	(void)state;
+	for (row = risk_rows; row < risk_rows + NELEM(risk_rows); row++) {
+		struct reconcile plan = {.targets = targets_below(2),
+		    .source = SOURCE,
+		    .is_synced = true,
+		    .start_version = START};
+		struct diff diff = {
+		    .zone = &sync_zone, .markers = {UNMARKED, CURRENT}};
+
+		transfer_risk_row(&diff, row);
+		assert_true(diff_end_first(&diff, plan.targets));
+		transfer_risk_row(&diff, row);
+		diff_end_second(&diff, plan.targets);
+		reconcile_markers(&plan, &diff);
+		for (i = 0; i < diff.count; i++)
+			reconcile_name(&plan, &diff, &diff.names[i], NOW_MS, 0);
+		check_row_int(
+		    row->name, reconcile_find_risk(&plan, &diff), row->risk);
+		check_row_int(row->name, plan.nlost[0], row->nlost);
+		diff_free(&diff);
+	}
+}
+
 int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_markers_are_reconciled),
 	    cmocka_unit_test(test_names_are_reconciled),
+	    cmocka_unit_test(test_large_deletions_are_a_risk),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
