@@ -2,13 +2,16 @@
 """Follows doc/ADOPTING.md on sites that already work, while leases arrive. What
 worked before must still work, and what was refused must still be refused."""
 import contextlib
+import functools
 import ipaddress
 import json
 import re
 
+import pytest
+
 import guide
 import lived_in
-from guide_site import ZONES, Leases, compare, follows
+from guide_site import MUX_CONF, ZONES, Leases, compare, follows
 from guide_site import fixture_empty_site  # noqa: F401
 from hosts import LIMIT
 from lived_in import (DRIFTED, KEYS, NEW, NS1, NS2, NS3, SECONDARY, SECRETS,
@@ -364,14 +367,18 @@ def owners(site, address):
     return {owner for owner, *_ in records(site, address)}
 
 
+def follow_blocks(site, blocks):
+    for block in blocks:
+        site.do(block._replace(
+            text=block.text.replace("SECRET==", SECRETS["dhcp"])), merged)
+        if "kill -HUP" in block.text:
+            site.wait_log("DCTL_CONFIG_COMPLETE")
+
+
 def follow(site, *numbers):
     site.mark()
     for number in numbers:
-        for block in guide.section(f"ADOPTING {number}"):
-            site.do(block._replace(
-                text=block.text.replace("SECRET==", SECRETS["dhcp"])), merged)
-            if "kill -HUP" in block.text:
-                site.wait_log("DCTL_CONFIG_COMPLETE")
+        follow_blocks(site, guide.section(f"ADOPTING {number}"))
 
 
 def test_secondary_is_behind_because_the_serial_does_not_rise(empty_site):
@@ -454,3 +461,70 @@ def test_site_backs_out_before_the_promotion(empty_site):
     assert site.lease() == "ADD_SUCCEEDED"
     assert "_ddns-mux" not in str(records(site, NS1))
     eventually(lambda: records(site, NS2), records(site, NS1))
+
+
+@pytest.mark.parametrize("mode", ["check-with-dhcid", "no-check-with-dhcid"])
+def test_key_of_kea_cannot_delete_an_srv_record(empty_site, mode):
+    """Before the adoption, Knot allows that key no ANY."""
+    site, owner = empty_site, "_ldap._tcp.example.org."
+    site.mode = mode
+    lived_in.populate(site, "knot", SECONDARY)
+    site.edit(KNOT_CONF, lambda old: old.replace(", ANY ]", " ]"), "ns1")
+    site.host("ns1").run("knotc reload")
+    assert lived_in.update(site, "web", f"add {owner} 60 SRV 0 0 389 www.")
+    *steps, with_check, without_check = guide.section("ADOPTING 2")
+    follow_blocks(site, steps)
+    assert "leases_only" not in site.kea.run(f"cat {MUX_CONF}")
+    part = with_check if mode.startswith("check") else without_check
+    site.edit(MUX_CONF, lambda old: merged(old, part.text))
+    follow(site, "3.3", "4")
+    for server in NS1, MUX:
+        assert not lived_in.update(site, "dhcp", f"delete {owner}",
+                                   server=server)
+    lease = dict(name="laptop.example.org.", address="192.0.2.150")
+    assert site.lease(**lease) == "ADD_SUCCEEDED"
+    assert site.lease("remove", **lease) == "REMOVE_SUCCEEDED"
+    assert owners(site, NS1) & {owner, lease["name"]} == {owner}
+
+
+def change_key_of_kea(site):
+    """Follows MAINTENANCE 3.1 with the site's own name for the old key."""
+    old, = re.findall(r"(?s)incoming_tsig = (.*?});",
+                      site.kea.run(f"cat {MUX_CONF}"))
+    new = re.sub("dhcp|kea-ddns-key", "kea-2027", old)
+    entries = iter((f"( {old}, {new} )", new))
+    site.mark()
+    for block in guide.section("MAINTENANCE 3.1"):
+        site.do(guide.renamed(block, **{"key kea-ddns-key": "key dhcp"}),
+                lambda text, _: re.sub(
+                    r"(?s)(incoming_tsig = ).*?(;\n\n)",
+                    rf"\1{next(entries)}\2", text))
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+
+
+# For each program, what MAINTENANCE 3.5 says to delete from its files.
+KEY_REMOVALS = {
+    "pdns": {},
+    "bind": {"/etc/bind/named.conf.options": r"key dhcp \{.*",
+             BIND_CONF: r"\w+ dhcp\b.*?;"},
+    "knot": {KNOT_CONF: r"  - id: (dhcp|wpad)\n(    .*\n)+|, wpad, dhcp"}}
+
+
+@pytest.mark.parametrize("program, number", zip(KEY_REMOVALS,
+                                                ("3.1", "3.2", "3.3")))
+@follows("MAINTENANCE 3.5", state="degraded")  # ns2 is disabled
+def test_old_key_of_kea_is_removed_from_the_server(empty_site, program, number):
+    site = empty_site
+    blocks = dict(zip(KEY_REMOVALS,
+                      map(site.take, guide.section("MAINTENANCE 3.5"))))
+    lived_in.populate(site, program, SECONDARY)
+    follow(site, "2", number, "4")
+    change_key_of_kea(site)
+    before = rights(site, OTHERS)
+    assert ("kea", "ns1", "dhcp.", ZONES[0], "update") in before
+    for path, pattern in KEY_REMOVALS[program].items():
+        site.edit(path, functools.partial(re.sub, pattern, ""), "ns1")
+    site.do(blocks[program])
+    eventually(lambda: rights(site, OTHERS),
+               {right for right in before if right[1:3] != ("ns1", "dhcp.")})
+    assert site.lease() == "ADD_SUCCEEDED"

@@ -17,7 +17,8 @@ import pytest
 import guide
 import status_check
 from hosts import LIMIT, Host, Network
-from servers import kea_reads_secret_files, name_change, wait_until
+from servers import (CONFLICT_MODES, kea_reads_secret_files, name_change,
+                     wait_until)
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
@@ -142,6 +143,7 @@ class Site:
         self.stack, self.hosts, self.undone = stack, {}, []
         self.network = stack.enter_context(Network())
         self.number = 100
+        self.mode = CONFLICT_MODES[0]  # of Kea's DHCP server
         self.marks, self.sender = {}, None
         self.printed = ""  # by the commands of the guides
 
@@ -358,7 +360,7 @@ class Site:
                 stdin=subprocess.PIPE, text=True)
             self.stack.callback(self.sender.wait, LIMIT)
             self.stack.callback(self.sender.stdin.close)
-        request = name_change(kind, client, name, address)
+        request = name_change(kind, client, name, address, mode=self.mode)
         self.sender.stdin.write(json.dumps(request) + "\n")
         self.sender.stdin.flush()
 

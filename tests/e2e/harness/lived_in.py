@@ -299,7 +299,8 @@ def rights_of_kea(site, server, label):
     and RESERVED if a DHCP client gets that name. label makes the names new."""
     wanted = {(f"{label}-{rtype.lower()}.example.org.", rtype)
               for rtype in SAMPLES}
-    update(site, "dhcp", *(f"add {owner} 60 {rtype} {SAMPLES[rtype]}"
+    update(site, "dhcp", *(f"nxdomain {owner}\n"
+                           f"add {owner} 60 {rtype} {SAMPLES[rtype]}"
                            for owner, rtype in wanted), server=server)
     site.lease(name=RESERVED)
     found = {(owner, rtype) for owner, rtype, _ in records(site, NS1)}
