@@ -83,6 +83,14 @@ enum rcode {
 #define CLASS_NONE 254
 #define CLASS_ANY 255
 
+/* Returns whether an octet is an ASCII letter or digit (RFC 1035 2.3.1). */
+static inline bool
+dns_is_letter_or_digit(uint8_t octet)
+{
+	return (octet >= 'a' && octet <= 'z') ||
+	       (octet >= 'A' && octet <= 'Z') || (octet >= '0' && octet <= '9');
+}
+
 /* Returns whether SOA serial a is lower than b (RFC 1982 3.2). */
 static inline bool
 dns_serial_is_lower(uint32_t a, uint32_t b)

@@ -5,23 +5,20 @@
 
 #include "lib/dns/dns.h"
 #include "lib/dns/name.h"
+#include "lib/dns/svcb.h"
 
 /* The types for private use (RFC 6895 3.1) that no server interprets. PowerDNS
  * and BIND use some of the higher ones. */
 #define TYPE_PRIVATE_FIRST 65280
 #define TYPE_PRIVATE_LAST 65399
 
-#define SVCB_ALIAS_MODE 0 /* an SvcPriority (RFC 9460 2.4.1) */
-
-/* The SvcParamKeys whose values have fields (RFC 9460 14.3.2). */
-enum svcb_key {
-	SVCB_MANDATORY = 0,
-	SVCB_ALPN = 1,
-	SVCB_NO_DEFAULT_ALPN = 2,
-	SVCB_PORT = 3,
-	SVCB_IPV4HINT = 4,
-	SVCB_IPV6HINT = 6
-};
+/* LOC (RFC 1876 2). Angles are in thousandths of a second of arc. */
+#define LOC_VERSION 0
+#define LOC_SIZES 3 /* SIZE, HORIZ PRE and VERT PRE */
+#define LOC_DIGIT_MAX 9
+#define LOC_ORIGIN 0x80000000u
+#define LOC_LATITUDE_MAX (90u * 3600000)
+#define LOC_LONGITUDE_MAX (180u * 3600000)
 
 struct type_layout {
 	uint16_t type;
@@ -58,21 +55,22 @@ static const struct type_layout types[] = {
 /*
  * These types are checked, but are copied and printed as opaque data. Their
  * layouts have further characters: '1': one octet; 'u': uncompressed name; '*':
- * all remaining octets; 'v': the fields of SVCB.
+ * all remaining octets; '+': the same, but at least one; 'c': the tag of CAA;
+ * 'l', 'v': all fields of LOC, SVCB.
  */
 static const struct type_layout opaque_types[] = {
-    {25, "211*"}, /* KEY, RFC 2535 3.1 */
-    {29, "1111444"}, /* LOC, RFC 1876 2 */
-    {37, "221*"}, /* CERT, RFC 4398 2 */
-    {43, "211*"}, /* DS, RFC 4034 5.1 */
-    {44, "11*"}, /* SSHFP, RFC 4255 3.1 */
-    {48, "211*"}, /* DNSKEY, RFC 4034 2.1 */
-    {49, "21*"}, /* DHCID, RFC 4701 3.1 */
-    {52, "111*"}, /* TLSA, RFC 6698 2.1 */
-    {53, "111*"}, /* SMIMEA, RFC 8162 2 */
-    {59, "211*"}, /* CDS, RFC 7344 3.1 */
-    {60, "211*"}, /* CDNSKEY, RFC 7344 3.2 */
-    {61, "1*"}, /* OPENPGPKEY, RFC 7929 2.1 */
+    {25, "211+"}, /* KEY, RFC 2535 3.1 */
+    {29, "l"}, /* LOC, RFC 1876 2 */
+    {37, "221+"}, /* CERT, RFC 4398 2 */
+    {43, "211+"}, /* DS, RFC 4034 5.1 */
+    {44, "11+"}, /* SSHFP, RFC 4255 3.1 */
+    {48, "211+"}, /* DNSKEY, RFC 4034 2.1 */
+    {49, "21+"}, /* DHCID, RFC 4701 3.1 */
+    {52, "111+"}, /* TLSA, RFC 6698 2.1 */
+    {53, "111+"}, /* SMIMEA, RFC 8162 2 */
+    {59, "211+"}, /* CDS, RFC 7344 3.1 */
+    {60, "211+"}, /* CDNSKEY, RFC 7344 3.2 */
+    {61, "+"}, /* OPENPGPKEY, RFC 7929 2.1 */
     {64, "v"}, /* SVCB, RFC 9460 2.2 */
     {65, "v"}, /* HTTPS, RFC 9460 9 */
     {99, "t"}, /* SPF, RFC 4408 3.1.1 */
@@ -82,8 +80,8 @@ static const struct type_layout opaque_types[] = {
     {107, "2u"}, /* LP, RFC 6742 2.4 */
     {108, "24"}, /* EUI48, RFC 7043 3.1 */
     {109, "44"}, /* EUI64, RFC 7043 4.1 */
-    {256, "22*"}, /* URI, RFC 7553 4.5 */
-    {257, "1s*"}, /* CAA, RFC 8659 4.1 */
+    {256, "22+"}, /* URI, RFC 7553 4.5 */
+    {257, "1c*"}, /* CAA, RFC 8659 4.1 */
     {65401, "u"}, /* ALIAS of PowerDNS */
 };
 
@@ -133,36 +131,6 @@ read_uncompressed_name(struct rd *rdata)
 		rd_fail(rdata);
 }
 
-/* Returns whether the fields of an SvcParamValue fill it (RFC 9460 7, 8). */
-static bool
-is_valid_svcb_value(uint16_t key, struct rd value)
-{
-	size_t len = value.end - value.pos;
-
-	switch (key) {
-	case SVCB_MANDATORY:
-		return len > 0 && len % sizeof(uint16_t) == 0;
-	case SVCB_ALPN:
-		while (!rd_at_end(&value)) {
-			size_t id_len = rd_u8(&value);
-
-			if (id_len == 0 || rd_bytes(&value, id_len) == NULL)
-				return false;
-		}
-		return len > 0;
-	case SVCB_NO_DEFAULT_ALPN:
-		return len == 0;
-	case SVCB_PORT:
-		return len == sizeof(uint16_t);
-	case SVCB_IPV4HINT:
-		return len > 0 && len % sizeof(struct in_addr) == 0;
-	case SVCB_IPV6HINT:
-		return len > 0 && len % sizeof(struct in6_addr) == 0;
-	default:
-		return true;
-	}
-}
-
 static void
 read_svcb(struct rd *rdata)
 {
@@ -170,16 +138,51 @@ read_svcb(struct rd *rdata)
 
 	read_uncompressed_name(rdata);
 	/* An alias ends here: PowerDNS reads its SvcParams as a new record. */
-	if (priority == SVCB_ALIAS_MODE)
-		return;
-	while (rd_ok(rdata) && !rd_at_end(rdata)) {
-		uint16_t key = rd_u16(rdata);
-		struct rd value;
+	if (priority != SVCB_ALIAS_MODE)
+		svcb_read_params(rdata);
+}
 
-		rd_sub(rdata, rd_u16(rdata), &value);
-		if (!is_valid_svcb_value(key, value))
+/* Requires letters and digits. PowerDNS does not escape a tag, so one with a
+ * newline would add a record to a backup. */
+static void
+read_caa_tag(struct rd *rdata)
+{
+	struct rd tag;
+
+	rd_sub(rdata, rd_u8(rdata), &tag);
+	do {
+		if (!dns_is_letter_or_digit(rd_u8(&tag)))
+			rd_fail(rdata);
+	} while (rd_ok(rdata) && !rd_at_end(&tag));
+}
+
+static void
+read_angle(struct rd *rdata, uint32_t max)
+{
+	uint32_t angle = rd_u32(rdata);
+
+	if (angle < LOC_ORIGIN - max || angle > LOC_ORIGIN + max)
+		rd_fail(rdata);
+}
+
+/* Checks the ranges too, because Knot would not load its zone file again. */
+static void
+read_loc(struct rd *rdata)
+{
+	size_t i;
+
+	if (rd_u8(rdata) != LOC_VERSION)
+		rd_fail(rdata);
+	for (i = 0; i < LOC_SIZES; i++) {
+		uint8_t size = rd_u8(rdata);
+		unsigned base = size >> 4, exponent = size & 0xf;
+
+		if (base > LOC_DIGIT_MAX || exponent > LOC_DIGIT_MAX)
 			rd_fail(rdata);
 	}
+	read_angle(rdata, LOC_LATITUDE_MAX);
+	read_angle(rdata, LOC_LONGITUDE_MAX);
+	rd_u32(rdata); /* ALTITUDE */
 }
 
 static void
@@ -209,6 +212,16 @@ read_field(char field, struct rd *rdata)
 		break;
 	case 'v':
 		read_svcb(rdata);
+		break;
+	case 'c':
+		read_caa_tag(rdata);
+		break;
+	case 'l':
+		read_loc(rdata);
+		break;
+	case '+':
+		rd_u8(rdata);
+		rd_bytes(rdata, rdata->end - rdata->pos);
 		break;
 	case '*':
 		rd_bytes(rdata, rdata->end - rdata->pos);

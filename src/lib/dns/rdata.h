@@ -12,8 +12,8 @@
 #include "lib/base/addr.h"
 #include "lib/dns/wire.h"
 
-/* Returns whether the fields of the type fill the RDATA exactly (RFC 1035 3.3).
- * Any RDATA is accepted unless rdata_is_checked() is true for the type. */
+/* Returns whether the fields of the type are valid, and fill the RDATA exactly
+ * (RFC 1035 3.3). Without rdata_is_checked(), any RDATA is accepted. */
 bool rdata_is_well_formed(uint16_t type, struct rd rdata);
 /*
  * Returns whether rdata_is_well_formed() knows where the fields of a type end.

@@ -22,8 +22,8 @@ META = {0, wire.OPT, *range(wire.TKEY, 256)}
 OLD = {3: NS, 4: NS, 7: NS, 8: NS, 9: NS, 14: RP}
 READ = {*range(1, 10), *range(12, 19), 21, 26, 28, 33, 35, 36, 39}
 # Opaque types whose RDATA has a minimum length, and those with other checks.
-MIN_LENGTHS = {25: 4, 37: 5, 43: 4, 44: 2, 48: 4, 49: 3, 52: 3, 53: 3, 59: 4,
-               60: 4, 61: 1, 256: 4}
+MIN_LENGTHS = {25: 5, 37: 6, 43: 5, 44: 3, 48: 5, 49: 4, 52: 4, 53: 4, 59: 5,
+               60: 5, 61: 1, 256: 5}
 CHECKED = {*MIN_LENGTHS, 29, 64, 65, 99, *range(104, 110), 257, 65401}
 PRIVATE = set(range(65280, 65400))
 # Types that no key may change by default: at any name, and at the apex.

@@ -125,6 +125,7 @@ def examples():
     yield example(rr(H1, 4, rdata=b"\1"))
     yield example(rr(H1, 35, rdata=bytes(4)))  # incomplete NAPTR
     yield example(rr(H1, 55, rdata=b"\xc0\x04"))  # HIP
+    yield example(rr(H1, 43, rdata=b"\0\1\x0d\2a"))  # DS with a short digest
     yield example(rr(b"\xc0\x2e", A, rdata=bytes(4)))  # into the TSIG
     yield example(rr(b"\1a\xc0\x04", A, rdata=bytes(4)))
     # The pointer targets the preceding octet, 1, which then reads as a label

@@ -4,7 +4,6 @@ import subprocess
 
 import dns.message
 import dns.query
-import dns.rdata
 import pytest
 
 from client import TIMEOUT_S
@@ -59,7 +58,7 @@ def test_malformed_record_on_powerdns_is_diagnosed(rig, rtype, content, hint):
     assert_reported(rig, server, hint)
 
 
-def test_malformed_caa_at_the_apex_can_be_deleted(rig):
+def test_unreadable_record_at_the_apex_can_be_deleted(rig):
     """Only PowerDNS 4.7 is known to fail in this way."""
     daemon, server, other = rig.start("uncached-pdns", "uncached-pdns")
 
@@ -68,13 +67,12 @@ def test_malformed_caa_at_the_apex_can_be_deleted(rig):
         return dns.query.tcp(query, HOST, TIMEOUT_S, server.port).rcode()
 
     update = make_update(CLIENT_KEY, [])
-    update.add("@", 60, dns.rdata.GenericRdata(
-        dns.rdataclass.IN, dns.rdatatype.CAA, b"\0\0"))
+    update.add("@", 60, "HTTPS", r'1 . key65280="\000\010(\255"')
     dns.query.tcp(update, HOST, TIMEOUT_S, daemon.tcp[1])
     if "Authoritative Server 4.7." in server.log():
         eventually(rcode, dns.rcode.SERVFAIL)
     for target in server, other:
-        assert send_update(target.port, KEY, ["delete @ CAA"]) == "NOERROR"
+        assert send_update(target.port, KEY, ["delete @ HTTPS"]) == "NOERROR"
     eventually(rcode, dns.rcode.NXDOMAIN)
     daemon.wait()
     daemon.update(*claim("laptop", "one"))

@@ -12,7 +12,8 @@ import audit_lines
 import wire
 from client import TIMEOUT_S, Tcp
 from servers import FORWARD, HOST, PowerDNS, random_key, wait_until
-from sync_rig import CLIENT_KEY, KEY, KINDS, data, fixture_rig, stamp_owner
+from sync_rig import (CLIENT_KEY, KEY, KINDS, data, fixture_rig, lookup,
+                      reconfigure, stamp_owner, values)
 from wire import A, ANY, CH, FORMERR, IN, NOERROR, NONE, REFUSED, TXT, rr
 
 assert fixture_rig
@@ -22,6 +23,7 @@ ALIAS, LUA = 65401, 65402  # of PowerDNS
 TYPES = (*range(70), *range(99, 111), 128, *range(249, 266), 32768, 32769,
          wire.OPAQUE, *range(65399, 65404), *range(65533, 65536))
 ZONE_POINTER = b"\xc0\x0c"
+BATCH = 64  # pipelined updates
 
 NAMES, OWN, STATIC = ["x.*"], f"x.{FORWARD}", f"www.{FORWARD}"
 RECORDS = "www A 192.0.2.80\nwww TXT static\nx TXT kept\n"
@@ -229,6 +231,38 @@ def test_default_types_are_stored_as_without_ddns_mux(rig, kind):
         assert (exchange(observer.daemon.tcp, CLIENT_KEY, updates) ==
                 exchange((HOST, control.port), KEY, updates)), rtype
     assert data(observer.server) == data(control)
+
+
+def add_damaged_records(daemon):
+    """Sends each default type, truncated and with each octet replaced."""
+    damaged = sorted({
+        (rtype, changed) for rtype, rdata in encoded(DEFAULT).items()
+        for at in range(len(rdata)) for changed in (
+            rdata[:at], *(wire.patch(rdata, at, bytes([octet]))
+                          for octet in b'\0\n"(\xff'))})
+    records = [rr(f"x.{number}.{FORWARD}", rtype, rdata=rdata)
+               for number, (rtype, rdata) in enumerate(damaged)]
+    with daemon.tcp_client() as client:
+        for start in range(0, len(records), BATCH):
+            client.pipeline([
+                wire.sign(wire.message([record], zone=FORWARD), CLIENT_KEY)
+                for record in records[start:start + BATCH]])
+
+
+def test_no_rdata_adds_a_line_to_a_backup_of_powerdns(rig):
+    daemon, server = rig.start("pdns", records=RECORDS, sync_zones=[])
+    add_damaged_records(daemon)
+    lines = server.pdnsutil("list-zone", FORWARD).splitlines()
+    assert [line for line in lines if "\tIN\t" not in line] == ["$ORIGIN ."]
+
+
+def test_no_rdata_keeps_knot_from_loading_its_zone_file(rig):
+    server = rig.add("knot", RECORDS)
+    reconfigure(server, "zonefile-sync: -1", "zonefile-sync: 1d")
+    add_damaged_records(rig.daemon(sync_zones=[]))
+    with server.stopped():
+        assert "HTTPS" in (server.dir / f"{FORWARD}zone").read_text()
+    assert values(lookup(server.port, "www", "A")) == ["192.0.2.80"]
 
 
 def test_hidden_record_is_rejected(rig):

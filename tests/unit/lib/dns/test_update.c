@@ -140,7 +140,7 @@ enum { IN = 1, ANY = 2, NONE = 4, OTHER = 8, EVERY_CLASS = 15 };
 enum {
 	DATA = 1, /* opaque */
 	FOUR_OCTETS = 2, /* valid with 4 octets, but not with none */
-	WITH_NAME = 4, /* both test RDATAs are malformed */
+	OTHER_FIELDS = 4, /* both test RDATAs are malformed */
 	TYPE_IS_ANY = 8,
 	META = 16, /* meta-types other than ANY */
 	EVERY_TYPE = 31
@@ -157,11 +157,11 @@ static const struct rule prereq_rules[] = {
     {EVERY_CLASS, EVERY_TYPE, YES, EITHER, EITHER, RCODE_FORMERR},
     {EVERY_CLASS, EVERY_TYPE, NO, EITHER, YES, RCODE_NOTZONE},
     {ANY | NONE, EVERY_TYPE, NO, YES, NO, RCODE_FORMERR},
-    {ANY | NONE, DATA | FOUR_OCTETS | WITH_NAME | TYPE_IS_ANY, NO, NO, NO,
+    {ANY | NONE, DATA | FOUR_OCTETS | OTHER_FIELDS | TYPE_IS_ANY, NO, NO, NO,
 	RCODE_NOERROR},
     {IN, DATA, NO, EITHER, NO, RCODE_NOERROR},
     {IN, FOUR_OCTETS, NO, YES, NO, RCODE_NOERROR},
-    {IN, FOUR_OCTETS | WITH_NAME, NO, EITHER, NO, RCODE_FORMERR},
+    {IN, FOUR_OCTETS | OTHER_FIELDS, NO, EITHER, NO, RCODE_FORMERR},
     {OTHER, EVERY_TYPE, NO, EITHER, NO, RCODE_FORMERR},
     {EVERY_CLASS, META | TYPE_IS_ANY, NO, EITHER, NO, RCODE_FORMERR},
 };
@@ -178,7 +178,7 @@ static const struct rule update_rules[] = {
     {OTHER, EVERY_TYPE, EITHER, EITHER, NO, RCODE_FORMERR},
     {IN | NONE, DATA, EITHER, EITHER, NO, RCODE_NOERROR},
     {IN | NONE, FOUR_OCTETS, EITHER, YES, NO, RCODE_NOERROR},
-    {IN | NONE, FOUR_OCTETS | WITH_NAME, EITHER, EITHER, NO, RCODE_FORMERR},
+    {IN | NONE, FOUR_OCTETS | OTHER_FIELDS, EITHER, EITHER, NO, RCODE_FORMERR},
 };
 
 struct cell {
@@ -189,13 +189,14 @@ static const struct cell classes[] = {{1, IN}, {255, ANY}, {254, NONE},
     {3, OTHER}, {4, OTHER}, {0, OTHER}, {2, OTHER}, {256, OTHER},
     {65535, OTHER}};
 
-static const struct cell types[] = {{1, FOUR_OCTETS}, {2, WITH_NAME},
-    {5, WITH_NAME}, {6, WITH_NAME}, {12, WITH_NAME}, {15, WITH_NAME},
-    {16, WITH_NAME}, {24, DATA}, {25, FOUR_OCTETS}, {28, WITH_NAME},
-    {33, WITH_NAME}, {35, WITH_NAME}, {39, WITH_NAME}, {43, FOUR_OCTETS},
-    {46, DATA}, {49, FOUR_OCTETS}, {248, DATA}, {256, FOUR_OCTETS},
-    {65280, DATA}, {65535, DATA}, {255, TYPE_IS_ANY}, {0, META}, {41, META},
-    {249, META}, {251, META}, {252, META}, {253, META}, {254, META}};
+static const struct cell types[] = {{1, FOUR_OCTETS}, {2, OTHER_FIELDS},
+    {5, OTHER_FIELDS}, {6, OTHER_FIELDS}, {12, OTHER_FIELDS},
+    {15, OTHER_FIELDS}, {16, OTHER_FIELDS}, {24, DATA}, {25, OTHER_FIELDS},
+    {28, OTHER_FIELDS}, {33, OTHER_FIELDS}, {35, OTHER_FIELDS},
+    {39, OTHER_FIELDS}, {43, OTHER_FIELDS}, {46, DATA}, {49, FOUR_OCTETS},
+    {248, DATA}, {256, OTHER_FIELDS}, {65280, DATA}, {65535, DATA},
+    {255, TYPE_IS_ANY}, {0, META}, {41, META}, {249, META}, {251, META},
+    {252, META}, {253, META}, {254, META}};
 
 static const struct rule *
 find_rule(const struct rule *rules, size_t n, const struct rule *cell)
@@ -467,6 +468,17 @@ static const struct {
     {"DHCID is opaque", 49, "000101 c01e", true},
     {"SPF, a string too long", 99, "05", false},
     {"CAA, the tag too long", 257, "00 0261", false},
+    {"CAA without a value", 257, "00 06617a415a3039", true},
+    {"CAA with a value", 257, "00 0161 0a", true},
+    {"CAA, empty tag", 257, "00 00 61", false},
+    {"CAA, newline in the tag", 257, "00 02610a", false},
+    {"LOC, north-east limit", 29, "00999999 934fd900 a69fb200 ffffffff", true},
+    {"LOC, south-west limit", 29, "00000000 6cb02700 59604e00 00000000", true},
+    {"LOC, too far north", 29, "00000000 934fd901 80000000 00000000", false},
+    {"LOC, too far west", 29, "00000000 80000000 59604dff 00000000", false},
+    {"LOC, version 1", 29, "01000000 80000000 80000000 00000000", false},
+    {"LOC, base 10", 29, "00a00000 80000000 80000000 00000000", false},
+    {"LOC, exponent 10", 29, "0000000a 80000000 80000000 00000000", false},
     {"LP, compressed", 107, "0001 c00c", false},
     {"LP, pointer to the root", 107, "0000 c01e", false},
     {"ALIAS, compressed", 65401, "0161 c00c", false},
@@ -482,6 +494,13 @@ static const struct {
     {"SVCB, value too long", 64, "0001 00 ff00 0002 00", false},
     {"SVCB, empty mandatory", 64, "0001 00 0000 0000", false},
     {"SVCB, odd mandatory", 64, "0001 00 0000 0001 00", false},
+    {"SVCB, mandatory key missing", 64, "0001 00 0000 0002 0003 ff00 0000",
+	false},
+    {"SVCB, mandatory lists itself", 64, "0001 00 0000 0002 0000", false},
+    {"SVCB, duplicate key", 64, "0001 00 ffff 0000 ffff 0000", false},
+    {"SVCB, empty ech", 64, "0001 00 0005 0000", false},
+    {"SVCB, separators in alpn", 64, "0001 00 0001 0005 042d2e2f5f", true},
+    {"SVCB, comma in alpn", 64, "0001 00 0001 0005 0161 02612c", false},
     {"SVCB, empty alpn", 64, "0001 00 0001 0000", false},
     {"SVCB, empty alpn-id", 64, "0001 00 0001 0001 00", false},
     {"SVCB, alpn-id too long", 64, "0001 00 0001 0001 04 ff00 0000", false},
@@ -522,11 +541,10 @@ test_rdata_needs_minimum_length(void **state)
 		const char *name;
 		uint16_t type;
 		int min_len;
-	} minima[] = {{"KEY", 25, 4}, {"CERT", 37, 5}, {"DS", 43, 4},
-	    {"SSHFP", 44, 2}, {"DNSKEY", 48, 4}, {"DHCID", 49, 3},
-	    {"TLSA", 52, 3}, {"SMIMEA", 53, 3}, {"CDS", 59, 4},
-	    {"CDNSKEY", 60, 4}, {"OPENPGPKEY", 61, 1}, {"URI", 256, 4},
-	    {"CAA", 257, 2}};
+	} minima[] = {{"KEY", 25, 5}, {"CERT", 37, 6}, {"DS", 43, 5},
+	    {"SSHFP", 44, 3}, {"DNSKEY", 48, 5}, {"DHCID", 49, 4},
+	    {"TLSA", 52, 4}, {"SMIMEA", 53, 4}, {"CDS", 59, 5},
+	    {"CDNSKEY", 60, 5}, {"OPENPGPKEY", 61, 1}, {"URI", 256, 5}};
 	const struct row *row;
 	int len;
 

@@ -1,0 +1,87 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/dns/svcb.h"
+
+#include "lib/dns/dns.h"
+
+#define IPV4_LEN 4
+#define IPV6_LEN 16
+
+/* SvcParamKeys (RFC 9460 14.3.2). */
+enum svcb_key {
+	KEY_MANDATORY,
+	KEY_ALPN,
+	KEY_NO_DEFAULT_ALPN,
+	KEY_PORT,
+	KEY_IPV4HINT,
+	KEY_ECH,
+	KEY_IPV6HINT
+};
+
+/* Allows only plain characters. Knot and PowerDNS write some others as text
+ * that they cannot read again. */
+static bool
+is_valid_alpn(struct rd value)
+{
+	do {
+		struct rd id;
+
+		rd_sub(&value, rd_u8(&value), &id);
+		do {
+			uint8_t octet = rd_u8(&id);
+			bool is_separator = octet == '-' || octet == '.' ||
+					    octet == '/' || octet == '_';
+
+			if (!dns_is_letter_or_digit(octet) && !is_separator)
+				return false;
+		} while (!rd_at_end(&id));
+	} while (!rd_at_end(&value));
+	return true;
+}
+
+static bool
+is_valid_value(uint16_t key, struct rd value)
+{
+	size_t len = value.end - value.pos;
+
+	switch (key) {
+	case KEY_MANDATORY:
+	case KEY_ECH:
+		return len > 0;
+	case KEY_ALPN:
+		return is_valid_alpn(value);
+	case KEY_NO_DEFAULT_ALPN:
+		return len == 0;
+	case KEY_PORT:
+		return len == sizeof(uint16_t);
+	case KEY_IPV4HINT:
+		return len > 0 && len % IPV4_LEN == 0;
+	case KEY_IPV6HINT:
+		return len > 0 && len % IPV6_LEN == 0;
+	default:
+		return true;
+	}
+}
+
+void
+svcb_read_params(struct rd *rdata)
+{
+	struct rd missing = {.base = NULL}; /* mandatory keys not yet seen */
+	uint32_t min_key = 0;
+
+	while (rd_ok(rdata) && !rd_at_end(rdata)) {
+		struct rd value, rest = missing;
+		uint16_t key = rd_u16(rdata);
+
+		rd_sub(rdata, rd_u16(rdata), &value);
+		if (key < min_key || !is_valid_value(key, value))
+			rd_fail(rdata);
+		min_key = key + 1u;
+		/* Both lists of keys are in ascending order. */
+		if (key == KEY_MANDATORY)
+			missing = value;
+		else if (rd_u16(&rest) == key)
+			missing = rest;
+	}
+	if (!rd_at_end(&missing))
+		rd_fail(rdata);
+}

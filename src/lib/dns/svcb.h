@@ -1,0 +1,18 @@
+/* SPDX-License-Identifier: ISC */
+/* Validates the SvcParams of SVCB and HTTPS records (RFC 9460). Threads: any.
+ */
+#ifndef LIB_DNS_SVCB_H
+#define LIB_DNS_SVCB_H
+
+#include "lib/dns/wire.h"
+
+#define SVCB_ALIAS_MODE 0 /* an SvcPriority (RFC 9460 2.4.1) */
+
+/*
+ * Reads SvcParams up to the end of the RDATA (RFC 9460 2.2, 7, 8). Sets
+ * rdata->failed if they are malformed, or if an alpn-id has characters other
+ * than letters, digits and "-./_".
+ */
+void svcb_read_params(struct rd *rdata);
+
+#endif
