@@ -162,12 +162,10 @@ is_part_of_lease(const struct request *req, const struct rr *rr, bool is_prereq)
 {
 	const unsigned lease_prereqs =
 	    PREREQ_NAME_NOT_IN_USE | PREREQ_DHCID_EXISTS | PREREQ_DHCID_EQUALS;
-	bool deletes_dhcid =
-	    !is_prereq && rr->type == TYPE_DHCID && rr->class != CLASS_IN;
 	struct name first;
 
-	/* Kea sends these without such a prerequisite. */
-	if (is_reverse_zone(&req->msg.zone) || deletes_dhcid)
+	/* Kea sends reverse updates without such a prerequisite. */
+	if (is_reverse_zone(&req->msg.zone))
 		return true;
 	/* Allow only one name, so that each prerequisite is about that name. */
 	if (!update_first_name(req->data, req->len, &req->msg, &first) ||
@@ -177,7 +175,11 @@ is_part_of_lease(const struct request *req, const struct rr *rr, bool is_prereq)
 		return true;
 	/* The name may be static, so allow no value even in a prerequisite.
 	 * Sync would give that RRset a new version, which can undo an edit. */
-	return is_prereq && !update_has_value(rr, is_prereq);
+	if (is_prereq)
+		return !update_has_value(rr, is_prereq);
+	/* Allow deleting a DHCID: with check-exists-with-dhcid, Kea's last step
+	 * requires only that no address is left. */
+	return rr->type == TYPE_DHCID && rr->class != CLASS_IN;
 }
 
 /* Returns the reason for denying a record, or STAT_NO_CAUSE. */

@@ -155,6 +155,20 @@ def test_leases_only_protects_static_names(rig, kind, synced):
     rig.verify(daemon)
 
 
+@pytest.mark.parametrize("strategy, address", [("all", "192.0.2.9"),
+                                               ("available", "192.0.2.66")])
+def test_static_name_on_one_server_is_protected_only_by_all(rig, strategy,
+                                                            address):
+    daemon, source, _ = rig.quick_start(
+        "bind", "pdns", require_confirmation=strategy, **NO_DEADLINE,
+        keys=[CLIENT_KEY.config(leases_only=True)])
+    with daemon.without(source):
+        source.edit("add vpn 60 A 192.0.2.9")
+        daemon.send("nxdomain vpn", "add vpn 60 A 192.0.2.66")
+    daemon.wait()
+    assert f"vpn.{FORWARD} 60 A {address}" in source.axfr()
+
+
 # Unsigned queries
 
 
