@@ -54,10 +54,10 @@ is_lacking(const struct diff_versions *versions,
 struct edit_loss
 edit_measure_loss(const struct edit_view *view, const struct diff *diff)
 {
-	size_t i, t, source = view->source, nlacking = 0, nowners = 0;
+	size_t i, t, source = view->source, nowners = 0;
 	const struct diff_record *rrset;
 	struct diff_versions versions;
-	struct edit_loss loss = {.has_deletion = false};
+	struct edit_loss loss = {.nnames = 0};
 
 	for (i = 0; i < diff->count; i++) {
 		bool has_lacking = false;
@@ -81,14 +81,14 @@ edit_measure_loss(const struct edit_view *view, const struct diff *diff)
 				loss.has_deletion = true;
 		}
 		if (has_lacking)
-			nlacking++;
+			loss.nnames++;
 	}
 	TARGETS_FOREACH (t, view->read) {
 		if (diff->nowners[t] > nowners)
 			nowners = diff->nowners[t];
 	}
-	loss.exceeds_limit = nlacking > EDIT_DELETIONS_ALLOWED &&
-			     nlacking > nowners / EDIT_DELETIONS_DIVISOR;
+	loss.exceeds_limit = loss.nnames > EDIT_DELETIONS_ALLOWED &&
+			     loss.nnames > nowners / EDIT_DELETIONS_DIVISOR;
 	return loss;
 }
 

@@ -65,7 +65,8 @@ struct edit_view {
 /* The RRsets that the source lacks, although no version says that they were
  * deleted. */
 struct edit_loss {
-	bool exceeds_limit; /* they have as many names as a mass deletion */
+	size_t nnames; /* at which they are */
+	bool exceeds_limit; /* nnames is enough for a mass deletion */
 	bool has_deletion; /* one is an edit, and not a missed update */
 };
 

@@ -278,13 +278,16 @@ reconcile_find_risk(const struct reconcile *reconcile, const struct diff *diff)
 	 * source's marker may be unrelated to the other copies. */
 	const struct edit_view view = {
 	    .source = reconcile->source, .read = reconcile->targets};
-	bool is_source_empty = diff->nowners[reconcile->source] == 0;
-	size_t t;
+	struct edit_loss loss = edit_measure_loss(&view, diff);
+	size_t t, nremaining = diff->nowners[reconcile->source];
 
 	TARGETS_FOREACH (t, reconcile->targets) {
-		if (is_source_empty && reconcile->nlost[t] > 0)
+		if (nremaining == 0 && reconcile->nlost[t] > 0)
 			return RISK_EMPTY_ZONE;
 	}
-	return edit_measure_loss(&view, diff).exceeds_limit ? RISK_MASS_DELETION
-							    : RISK_NONE;
+	/* Protect small zones too. A new server is not quite empty if it has
+	 * the address of a name server, or has received a lease. */
+	if (loss.exceeds_limit || loss.nnames > nremaining)
+		return RISK_MASS_DELETION;
+	return RISK_NONE;
 }

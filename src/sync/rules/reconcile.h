@@ -57,8 +57,8 @@ void reconcile_markers(struct reconcile *reconcile, const struct diff *diff);
  */
 void reconcile_name(struct reconcile *reconcile, const struct diff *diff,
     struct diff_name *name, uint64_t now_ms, uint32_t random);
-/* Returns the risk of a plan for a whole zone, after reconcile_name(). For a
- * mass deletion, see doc/design/SYNC.md 2, rule 7. */
+/* Returns the risk of a plan for a whole zone, after reconcile_name(). A mass
+ * deletion is as in doc/design/SYNC.md 2, rule 7, or affects most names. */
 enum reconcile_risk reconcile_find_risk(
     const struct reconcile *reconcile, const struct diff *diff);
 

@@ -377,7 +377,8 @@ def two_zones(farm, directory, kind):
 
 @pytest.mark.parametrize("kind, nkept, nlost, text", [
     ("pdns", 0, 1, "empty the zone"), ("bind", 0, 20, "empty the zone"),
-    ("knot", 1, 11, "delete records of many names")])
+    ("bind", 1, 5, "delete records of many names"),
+    ("knot", 20, 11, "delete records of many names")])
 def test_wrong_source_changes_no_zone(farm, tmp_path, kind, nkept, nlost, text):
     """The first zone alone would not show the mistake."""
     file, ns1, ns2, zones = two_zones(farm, tmp_path, kind)
