@@ -251,6 +251,10 @@ enum cause_flag {
 	X(NUL_IN_NAME, "nul_in_name", REJECTED, 0, \
 	    "REFUSED (name contains a zero octet, which some servers " \
 	    "take for a label boundary); check the client") \
+	X(UNSAFE_NAME, "unsafe_name", REJECTED, \
+	    CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    "REFUSED (a name in the record would corrupt a zone file); " \
+	    "remove the characters $ ; \" ( from it") \
 	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, 0, \
 	    "REFUSED (value-dependent SOA prerequisite, " \
 	    "but each name server has its own serial)") \

@@ -111,6 +111,25 @@ name_has_nul(const struct name *name)
 	return memchr(name->data, 0, (size_t)name->len - 1) != NULL;
 }
 
+bool
+name_corrupts_zone_file(const struct name *name)
+{
+	bool is_in_parentheses = false;
+	size_t label, i;
+
+	for (label = 0; name->data[label] != 0; label = i) {
+		for (i = label + 1; i <= label + name->data[label]; i++) {
+			if (name->data[i] == ';' || name->data[i] == '"')
+				return true;
+			if (name->data[i] == '(')
+				is_in_parentheses = true;
+			else if (name->data[i] == ')')
+				is_in_parentheses = false;
+		}
+	}
+	return is_in_parentheses;
+}
+
 static bool
 equal_ignoring_case(const uint8_t *a, const uint8_t *b, size_t len)
 {

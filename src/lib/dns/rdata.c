@@ -252,6 +252,26 @@ rdata_is_checked(uint16_t type)
 }
 
 bool
+rdata_corrupts_zone_file(uint16_t type, struct rd rdata)
+{
+	const char *field;
+	struct name name;
+
+	for (field = find_checked_layout(type); *field != '\0'; field++) {
+		if (strchr("nuv", *field) == NULL) {
+			read_field(*field, &rdata);
+			continue;
+		}
+		if (*field == 'v')
+			rd_u16(&rdata); /* SvcPriority */
+		name_read(&rdata, &name);
+		if (name_corrupts_zone_file(&name))
+			return true;
+	}
+	return false;
+}
+
+bool
 rdata_is_meta_type(uint16_t type)
 {
 	return type == 0 || type == TYPE_OPT ||

@@ -21,6 +21,9 @@ bool rdata_is_well_formed(uint16_t type, struct rd rdata);
  * next record after the last field, whatever RDLENGTH says (RFC 1035 4.1.3).
  */
 bool rdata_is_checked(uint16_t type);
+/* Returns whether name_corrupts_zone_file() is true for a name in well-formed
+ * RDATA. */
+bool rdata_corrupts_zone_file(uint16_t type, struct rd rdata);
 
 /*
  * Returns a static string with one character per field of the type's RDATA, or

@@ -5,6 +5,7 @@
 
 #define IPV4_LEN 4
 #define IPV6_LEN 16
+#define ALPN_ID_LEN_MIN 2
 
 /* SvcParamKeys (RFC 9460 14.3.2). */
 enum svcb_key {
@@ -17,7 +18,7 @@ enum svcb_key {
 	KEY_IPV6HINT
 };
 
-/* Allows only plain characters. Knot and PowerDNS write some others as text
+/* Allows only ordinary identifiers. Knot and PowerDNS write some others as text
  * that they cannot read again. */
 static bool
 is_valid_alpn(struct rd value)
@@ -26,6 +27,8 @@ is_valid_alpn(struct rd value)
 		struct rd id;
 
 		rd_sub(&value, rd_u8(&value), &id);
+		if (id.end - id.pos < ALPN_ID_LEN_MIN)
+			return false;
 		do {
 			uint8_t octet = rd_u8(&id);
 			bool is_separator = octet == '-' || octet == '.' ||
@@ -58,7 +61,10 @@ is_valid_value(uint16_t key, struct rd value)
 	case KEY_IPV6HINT:
 		return len > 0 && len % IPV6_LEN == 0;
 	default:
-		return true;
+		/* PowerDNS 4.7 reads these as the syntax of a zone file. */
+		return memchr(value.base + value.pos, '(', len) == NULL &&
+		       memchr(value.base + value.pos, ')', len) == NULL &&
+		       memchr(value.base + value.pos, ';', len) == NULL;
 	}
 }
 

@@ -10,8 +10,8 @@
 
 /*
  * Reads SvcParams up to the end of the RDATA (RFC 9460 2.2, 7, 8). Sets
- * rdata->failed if they are malformed, or if an alpn-id has characters other
- * than letters, digits and "-./_".
+ * rdata->failed if they are malformed, or have a value that a server cannot
+ * store as text (doc/design/THREATS.md 1).
  */
 void svcb_read_params(struct rd *rdata);
 

@@ -182,12 +182,27 @@ is_part_of_lease(const struct request *req, const struct rr *rr, bool is_prereq)
 	return rr->type == TYPE_DHCID && rr->class != CLASS_IN;
 }
 
+/* Returns whether a record would damage a backup of PowerDNS, which does not
+ * escape the special characters of zone files in names (RFC 1035 5.1). */
+static bool
+corrupts_zone_file(const struct rr *rr)
+{
+	const struct name *owner = &rr->owner;
+	bool is_directive_or_comment =
+	    !name_is_root(owner) &&
+	    (owner->data[1] == '$' || owner->data[1] == ';');
+
+	return is_directive_or_comment ||
+	       rdata_corrupts_zone_file(rr->type, rr->rdata);
+}
+
 /* Returns the reason for denying a record, or STAT_NO_CAUSE. */
 static enum counter
 check_record(const struct conf *conf, const struct request *req,
     const struct rr *rr, bool is_prereq)
 {
 	const struct conf_client *key = req->client;
+	bool is_addition = !is_prereq && rr->class == CLASS_IN;
 	bool may_hide_record =
 	    update_has_value(rr, is_prereq) && !rdata_is_checked(rr->type);
 
@@ -206,6 +221,8 @@ check_record(const struct conf *conf, const struct request *req,
 		return STAT_TYPE_UNCHECKED;
 	if (key->leases_only && !is_part_of_lease(req, rr, is_prereq))
 		return STAT_LEASES_ONLY;
+	if (is_addition && corrupts_zone_file(rr))
+		return STAT_UNSAFE_NAME;
 	return STAT_NO_CAUSE;
 }
 

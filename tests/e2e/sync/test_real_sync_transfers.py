@@ -2,15 +2,13 @@
 """Zones that a real server has but cannot transfer, and a very large one."""
 import subprocess
 
-import dns.message
-import dns.query
 import pytest
 
 from client import TIMEOUT_S
 from daemon_util import memory_kb
 from mux import CTL, SHORT_MS
-from servers import FORWARD, HOST, make_update, send_update
-from sync_rig import (CHILD, CLIENT_KEY, KEY, claim, eventually, fixture_rig,
+from servers import FORWARD, HOST
+from sync_rig import (CHILD, claim, eventually, fixture_rig,
                       leases, lookup, reconfigure, stamp, values)
 
 assert fixture_rig
@@ -56,26 +54,6 @@ def test_malformed_record_on_powerdns_is_diagnosed(rig, rtype, content, hint):
     server = rig.add("pdns")
     insert(server, rtype, content)
     assert_reported(rig, server, hint)
-
-
-def test_unreadable_record_at_the_apex_can_be_deleted(rig):
-    """Only PowerDNS 4.7 is known to fail in this way."""
-    daemon, server, other = rig.start("uncached-pdns", "uncached-pdns")
-
-    def rcode():
-        query = dns.message.make_query(f"free.{FORWARD}", "A")
-        return dns.query.tcp(query, HOST, TIMEOUT_S, server.port).rcode()
-
-    update = make_update(CLIENT_KEY, [])
-    update.add("@", 60, "HTTPS", r'1 . key65280="\000\010(\255"')
-    dns.query.tcp(update, HOST, TIMEOUT_S, daemon.tcp[1])
-    if "Authoritative Server 4.7." in server.log():
-        eventually(rcode, dns.rcode.SERVFAIL)
-    for target in server, other:
-        assert send_update(target.port, KEY, ["delete @ HTTPS"]) == "NOERROR"
-    eventually(rcode, dns.rcode.NXDOMAIN)
-    daemon.wait()
-    daemon.update(*claim("laptop", "one"))
 
 
 def test_large_rrset_on_knot_is_diagnosed(rig):

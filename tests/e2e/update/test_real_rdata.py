@@ -34,7 +34,7 @@ NEXT = wire.address(f"x.{STATIC}", 66)
 
 DIGEST = "ab" * 32
 SERVICE = (f"1 {STATIC} mandatory=port alpn=h2,h3 no-default-alpn port=443 "
-           "ipv4hint=192.0.2.1 ech=AAAA ipv6hint=2001:db8::1")
+           "ipv4hint=192.0.2.1 ech=AAAA ipv6hint=2001:db8::1 key99=abc")
 # Valid RDATA of the types that "default" allows for a key with "names".
 DEFAULT = {
     "A": "192.0.2.1", "AAAA": "2001:db8::1", "CNAME PTR": STATIC,
@@ -234,14 +234,19 @@ def test_default_types_are_stored_as_without_ddns_mux(rig, kind):
 
 
 def add_damaged_records(daemon):
-    """Sends each default type, truncated and with each octet replaced."""
+    """Sends each default type, truncated and with each octet replaced, and
+    names with the special characters of zone files."""
     damaged = sorted({
         (rtype, changed) for rtype, rdata in encoded(DEFAULT).items()
         for at in range(len(rdata)) for changed in (
             rdata[:at], *(wire.patch(rdata, at, bytes([octet]))
-                          for octet in b'\0\n"(\xff'))})
-    records = [rr(f"x.{number}.{FORWARD}", rtype, rdata=rdata)
-               for number, (rtype, rdata) in enumerate(damaged)]
+                          for octet in b'\0\n"();\\\xff'))})
+    damaged += [(HTTPS, b"\0\1\0" + parameter(1, b"\1a\2h2"))]
+    damaged += [(wire.PTR, wire.name(f"a{''.join(characters)}.b"))
+                for characters in itertools.product('()";\\', repeat=3)]
+    records = [wire.address(f"{first}x.{FORWARD}") for first in '$;("@']
+    records += [rr(f"x.{number}.{FORWARD}", rtype, rdata=rdata)
+                for number, (rtype, rdata) in enumerate(damaged)]
     with daemon.tcp_client() as client:
         for start in range(0, len(records), BATCH):
             client.pipeline([
@@ -249,11 +254,17 @@ def add_damaged_records(daemon):
                 for record in records[start:start + BATCH]])
 
 
-def test_no_rdata_adds_a_line_to_a_backup_of_powerdns(rig):
+def test_powerdns_can_serve_and_restore_all_that_is_accepted(rig):
     daemon, server = rig.start("pdns", records=RECORDS, sync_zones=[])
     add_damaged_records(daemon)
-    lines = server.pdnsutil("list-zone", FORWARD).splitlines()
-    assert [line for line in lines if "\tIN\t" not in line] == ["$ORIGIN ."]
+    daemon.wait_log("name=.* type=.* would corrupt a zone file")
+    # A record that PowerDNS cannot read makes all types of its name fail.
+    assert [row for row in server.rows() if row[0].startswith("x.") and lookup(
+        server.port, f"{row[0]}.", "NULL").rcode() == wire.SERVFAIL] == []
+    backup = server.dir / "backup"
+    backup.write_text(server.pdnsutil("list-zone", FORWARD))
+    with rig.unchanged(lambda _: {record[:2] for record in contents(server)}):
+        server.pdnsutil("load-zone", FORWARD, backup)
 
 
 def test_no_rdata_keeps_knot_from_loading_its_zone_file(rig):

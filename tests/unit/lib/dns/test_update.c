@@ -485,7 +485,8 @@ static const struct {
     {"SVCB, compressed", 64, "0001 c00c", false},
     {"SVCB without parameters", 64, "0001 00", true},
     {"SVCB, all kinds of value", 64,
-	"0001 00 0000 0002 0003 0001 0005 026832 0161 0002 0000 0003 0002 01bb"
+	"0001 00 0000 0002 0003 0001 0006 026832 026833 0002 0000 0003 0002 "
+	"01bb"
 	"0004 0004 c0000201 0006 0010 20010db8000000000000000000000001"
 	"ff00 0001 c0",
 	true},
@@ -500,7 +501,11 @@ static const struct {
     {"SVCB, duplicate key", 64, "0001 00 ffff 0000 ffff 0000", false},
     {"SVCB, empty ech", 64, "0001 00 0005 0000", false},
     {"SVCB, separators in alpn", 64, "0001 00 0001 0005 042d2e2f5f", true},
-    {"SVCB, comma in alpn", 64, "0001 00 0001 0005 0161 02612c", false},
+    {"SVCB, comma in alpn", 64, "0001 00 0001 0006 026832 02612c", false},
+    {"SVCB, alpn-id of one octet", 64, "0001 00 0001 0002 0161", false},
+    {"SVCB, parenthesis in a value", 64, "0001 00 ff00 0002 6128", false},
+    {"SVCB, closing parenthesis", 64, "0001 00 ff00 0002 6129", false},
+    {"SVCB, semicolon in a value", 64, "0001 00 ff00 0002 613b", false},
     {"SVCB, empty alpn", 64, "0001 00 0001 0000", false},
     {"SVCB, empty alpn-id", 64, "0001 00 0001 0001 00", false},
     {"SVCB, alpn-id too long", 64, "0001 00 0001 0001 04 ff00 0000", false},

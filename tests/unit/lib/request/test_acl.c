@@ -300,7 +300,7 @@ test_unchecked_rdata_needs_a_listed_type(void **state)
 #define DHCID_NONE "0031 00fe 00000000 0000"
 #define DHCID_NONE_VALUE "0031 00fe 00000000 0004 00010100"
 
-static const struct lease_row {
+static const struct update_row {
 	const char *name, *zone;
 	unsigned nprereqs, nupdates;
 	const char *records;
@@ -335,16 +335,15 @@ static const struct lease_row {
 };
 
 static void
-test_leases_only_needs_a_prerequisite(void **state)
+check_updates(const struct conf_client *client,
+    const struct update_row *updates, size_t count)
 {
-	static const struct conf_client client = {.leases_only = true};
-	const struct lease_row *row;
+	const struct update_row *row;
 	uint8_t wire[1024];
 	struct request req;
 	struct name zone;
 
-	(void)state;
-	for (row = lease_rows; row < lease_rows + NELEM(lease_rows); row++) {
+	for (row = updates; row < updates + count; row++) {
 		struct build_out out = {wire, 0};
 
 		begin(&out, row->nupdates);
@@ -355,11 +354,52 @@ test_leases_only_needs_a_prerequisite(void **state)
 		build_hex(&out, "0006 0001");
 		build_hex(&out, row->records);
 		build_request(&req, wire, out.len);
-		req.client = &client;
+		req.client = client;
 		check_row_int(row->name,
 		    update_check(wire, &req.msg, &req.forms), RCODE_NOERROR);
 		check_row_int(row->name, acl_check(&conf, &req), row->cause);
 	}
+}
+
+static void
+test_leases_only_needs_a_prerequisite(void **state)
+{
+	static const struct conf_client client = {.leases_only = true};
+
+	(void)state;
+	check_updates(&client, lease_rows, NELEM(lease_rows));
+}
+
+#define PTR_IN "000c 0001 00000000"
+#define TEN_OCTETS "61616161616161616161"
+
+static void
+test_name_that_corrupts_a_zone_file_is_not_added(void **state)
+{
+	static const struct conf_client client = {.leases_only = false};
+	static const struct update_row updates[] = {
+	    {"owner $", APEX, 0, 1, "0124c00c" A_IN, STAT_UNSAFE_NAME},
+	    {"owner ;", APEX, 0, 1, "013bc00c" A_IN, STAT_UNSAFE_NAME},
+	    {"owner a$", APEX, 0, 1, "026124c00c" A_IN, STAT_NO_CAUSE},
+	    {"deletion", APEX, 1, 1, "0124c00c" A_IN "0124c00c" A_ANY,
+		STAT_NO_CAUSE},
+	    {";", APEX, 0, 1, AT_H PTR_IN "0003 013b00", STAT_UNSAFE_NAME},
+	    {"quote", APEX, 0, 1, AT_H PTR_IN "0003 012200", STAT_UNSAFE_NAME},
+	    {").(", APEX, 0, 1, AT_H PTR_IN "0005 0129012800",
+		STAT_UNSAFE_NAME},
+	    {"(2)", APEX, 0, 1, AT_H PTR_IN "0005 0328322900", STAT_NO_CAUSE},
+	    {"label of length '('", APEX, 0, 1,
+		AT_H PTR_IN
+		"002a 28" TEN_OCTETS TEN_OCTETS TEN_OCTETS TEN_OCTETS "00",
+		STAT_NO_CAUSE},
+	    {"LP", APEX, 0, 1, AT_H "006b 0001 00000000 0005 0001 012800",
+		STAT_UNSAFE_NAME},
+	    {"HTTPS", APEX, 0, 1, AT_H "0041 0001 00000000 0005 0001 012800",
+		STAT_UNSAFE_NAME},
+	};
+
+	(void)state;
+	check_updates(&client, updates, NELEM(updates));
 }
 
 int
@@ -372,6 +412,7 @@ main(void)
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	    cmocka_unit_test(test_unchecked_rdata_needs_a_listed_type),
 	    cmocka_unit_test(test_leases_only_needs_a_prerequisite),
+	    cmocka_unit_test(test_name_that_corrupts_a_zone_file_is_not_added),
 	};
 
 	conf_build(&conf, 0, NULL, 0);
