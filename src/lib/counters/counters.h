@@ -254,7 +254,7 @@ enum cause_flag {
 	X(UNSAFE_NAME, "unsafe_name", REJECTED, \
 	    CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (a name in the record would corrupt a zone file); " \
-	    "remove the characters $ ; \" ( from it") \
+	    "remove the characters $ ; \" ( ) from it") \
 	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, 0, \
 	    "REFUSED (value-dependent SOA prerequisite, " \
 	    "but each name server has its own serial)") \

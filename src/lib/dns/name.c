@@ -111,23 +111,35 @@ name_has_nul(const struct name *name)
 	return memchr(name->data, 0, (size_t)name->len - 1) != NULL;
 }
 
+static bool
+is_unsafe_label(const uint8_t *octets, size_t len)
+{
+	bool is_in_parentheses = false, has_only_parentheses = true;
+	size_t i;
+
+	for (i = 0; i < len; i++) {
+		if (octets[i] == ';' || octets[i] == '"')
+			return true;
+		if (octets[i] == '(')
+			is_in_parentheses = true;
+		else if (octets[i] == ')')
+			is_in_parentheses = false;
+		else
+			has_only_parentheses = false;
+	}
+	return is_in_parentheses || has_only_parentheses;
+}
+
 bool
 name_corrupts_zone_file(const struct name *name)
 {
-	bool is_in_parentheses = false;
-	size_t label, i;
+	const uint8_t *label;
 
-	for (label = 0; name->data[label] != 0; label = i) {
-		for (i = label + 1; i <= label + name->data[label]; i++) {
-			if (name->data[i] == ';' || name->data[i] == '"')
-				return true;
-			if (name->data[i] == '(')
-				is_in_parentheses = true;
-			else if (name->data[i] == ')')
-				is_in_parentheses = false;
-		}
+	for (label = name->data; *label != 0; label += *label + 1) {
+		if (is_unsafe_label(label + 1, *label))
+			return true;
 	}
-	return is_in_parentheses;
+	return false;
 }
 
 static bool

@@ -46,8 +46,11 @@ uint32_t name_checksum(const struct name *name);
 bool name_is_root(const struct name *name);
 /* Returns whether a label of name contains a zero octet. */
 bool name_has_nul(const struct name *name);
-/* Returns whether a name has a semicolon, a quote or an unclosed parenthesis.
- * Unescaped, these move the end of a record in a zone file (RFC 1035 5.1). */
+/*
+ * Returns whether a label has a semicolon, a quote, an unclosed parenthesis, or
+ * nothing but parentheses. Unescaped in a zone file, such a label moves the end
+ * of its record, or is empty (RFC 1035 5.1).
+ */
 bool name_corrupts_zone_file(const struct name *name);
 /* Returns whether two names are equal, ignoring case (RFC 4343 3). */
 bool name_eq(const struct name *a, const struct name *b);

@@ -385,8 +385,9 @@ test_name_that_corrupts_a_zone_file_is_not_added(void **state)
 		STAT_NO_CAUSE},
 	    {";", APEX, 0, 1, AT_H PTR_IN "0003 013b00", STAT_UNSAFE_NAME},
 	    {"quote", APEX, 0, 1, AT_H PTR_IN "0003 012200", STAT_UNSAFE_NAME},
-	    {").(", APEX, 0, 1, AT_H PTR_IN "0005 0129012800",
+	    {"a(.a)", APEX, 0, 1, AT_H PTR_IN "0007 02612802612900",
 		STAT_UNSAFE_NAME},
+	    {"()", APEX, 0, 1, AT_H PTR_IN "0004 02282900", STAT_UNSAFE_NAME},
 	    {"(2)", APEX, 0, 1, AT_H PTR_IN "0005 0328322900", STAT_NO_CAUSE},
 	    {"label of length '('", APEX, 0, 1,
 		AT_H PTR_IN
