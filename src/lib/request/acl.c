@@ -40,12 +40,41 @@ has_restricted_names(const struct conf_client *key)
 	return key->leases_only || is_custom(&key->names, &any_name);
 }
 
+/* Returns whether leases_only applies to an update. Reverse zones are exempt,
+ * because Kea replaces their records without a prerequisite. */
+static bool
+is_limited_to_leases(const struct request *req)
+{
+	static const struct name ipv4 = {14, "\7in-addr\4arpa"};
+	static const struct name ipv6 = {10, "\3ip6\4arpa"};
+
+	return req->client->leases_only &&
+	       !name_is_subdomain(&req->msg.zone, &ipv4) &&
+	       !name_is_subdomain(&req->msg.zone, &ipv6);
+}
+
+/* Returns whether the server will test that a name is free, or has a DHCID
+ * (RFC 4703 5.3, 5.5). */
+static bool
+has_lease_prereq(const struct request *req)
+{
+	const unsigned forms =
+	    PREREQ_NAME_NOT_IN_USE | PREREQ_DHCID_EXISTS | PREREQ_DHCID_EQUALS;
+
+	return (req->forms.prereqs & forms) != 0;
+}
+
 bool
 acl_allows_type(
     const struct request *req, const struct name *owner, uint16_t type)
 {
 	const struct type_set *set = &req->client->types;
 
+	/* Deny other types at a name that may be static. Sync could otherwise
+	 * give them a new version, and so undo an edit. */
+	if (type != TYPE_DHCID && is_limited_to_leases(req) &&
+	    !has_lease_prereq(req))
+		return false;
 	/*
 	 * Kea's key lists ANY, to delete the names of leases. That must not let
 	 * it delete the zone's MX and TXT records, which are not of its types.
@@ -146,37 +175,18 @@ acl_max_records(const struct conf *conf, const struct conf_client *key)
 	return SIZE_MAX;
 }
 
-static bool
-is_reverse_zone(const struct name *zone)
-{
-	static const struct name ipv4 = {14, "\7in-addr\4arpa"};
-	static const struct name ipv6 = {10, "\3ip6\4arpa"};
-
-	return name_is_subdomain(zone, &ipv4) || name_is_subdomain(zone, &ipv6);
-}
-
-/* Returns whether leases_only allows a record. The prerequisites must make the
- * server test that its name is free or has a DHCID (RFC 4703 5.3, 5.5). */
+/* Returns whether leases_only allows a record in a forward zone. */
 static bool
 is_part_of_lease(const struct request *req, const struct rr *rr, bool is_prereq)
 {
-	const unsigned lease_prereqs =
-	    PREREQ_NAME_NOT_IN_USE | PREREQ_DHCID_EXISTS | PREREQ_DHCID_EQUALS;
 	struct name first;
 
-	/* Kea sends reverse updates without such a prerequisite. */
-	if (is_reverse_zone(&req->msg.zone))
-		return true;
 	/* Allow only one name, so that each prerequisite is about that name. */
 	if (!update_first_name(req->data, req->len, &req->msg, &first) ||
 	    !name_eq(&rr->owner, &first))
 		return false;
-	if ((req->forms.prereqs & lease_prereqs) != 0)
+	if (is_prereq || has_lease_prereq(req))
 		return true;
-	/* The name may be static, so allow no value even in a prerequisite.
-	 * Sync would give that RRset a new version, which can undo an edit. */
-	if (is_prereq)
-		return !update_has_value(rr, is_prereq);
 	/* Allow deleting a DHCID: with check-exists-with-dhcid, Kea's last step
 	 * requires only that no address is left. */
 	return rr->type == TYPE_DHCID && rr->class != CLASS_IN;
@@ -214,13 +224,13 @@ check_record(const struct conf *conf, const struct request *req,
 	 * updates. */
 	if (!acl_allows_name(key, &rr->owner))
 		return STAT_NAME_DENIED;
+	if (is_limited_to_leases(req) && !is_part_of_lease(req, rr, is_prereq))
+		return STAT_LEASES_ONLY;
 	if (!is_prereq && !acl_allows_type(req, &rr->owner, rr->type))
 		return STAT_TYPE_DENIED;
 	if (may_hide_record &&
 	    !has_type(key->types.types, key->types.count, rr->type))
 		return STAT_TYPE_UNCHECKED;
-	if (key->leases_only && !is_part_of_lease(req, rr, is_prereq))
-		return STAT_LEASES_ONLY;
 	if (is_addition && corrupts_zone_file(rr))
 		return STAT_UNSAFE_NAME;
 	return STAT_NO_CAUSE;

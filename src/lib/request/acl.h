@@ -27,8 +27,8 @@ enum counter acl_check(const struct conf *conf, struct request *req);
 size_t acl_max_records(const struct conf *conf, const struct conf_client *key);
 /* Returns whether the "names" of a key allow this owner (ddns-mux.conf(5)). */
 bool acl_allows_name(const struct conf_client *key, const struct name *owner);
-/* Returns whether the key of req may change this type at owner ("types" in
- * ddns-mux.conf(5)). TYPE_ANY stands for deleting the name. */
+/* Returns whether the key of req may change this type at owner ("types" and
+ * "leases_only" in ddns-mux.conf(5)). TYPE_ANY stands for deleting the name. */
 bool acl_allows_type(
     const struct request *req, const struct name *owner, uint16_t type);
 

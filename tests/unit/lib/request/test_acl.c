@@ -330,7 +330,7 @@ static const struct update_row {
     {"more than the DHCID deleted", APEX, 0, 2, AT_H DHCID_ANY AT_H A_ANY,
 	STAT_LEASES_ONLY},
     {"static value required", APEX, 1, 1, AT_W A_IN AT_W DHCID_ANY,
-	STAT_LEASES_ONLY},
+	STAT_NO_CAUSE},
     {"delegation", APEX, 1, 1, AT_H NAME_NONE AT_H NS_IN, STAT_TYPE_DENIED},
 };
 
@@ -368,6 +368,22 @@ test_leases_only_needs_a_prerequisite(void **state)
 
 	(void)state;
 	check_updates(&client, lease_rows, NELEM(lease_rows));
+}
+
+/* Sync gives a new version only to the types that acl_allows_type() allows. */
+static void
+test_dhcid_deletion_gives_no_right_to_other_types(void **state)
+{
+	static const struct conf_client client = {.leases_only = true};
+	struct request req = {.client = &client};
+	struct name host;
+
+	(void)state;
+	build_name(APEX, &req.msg.zone);
+	build_name(HOST, &host);
+	assert_true(acl_allows_type(&req, &host, TYPE_DHCID));
+	assert_false(acl_allows_type(&req, &host, TYPE_A));
+	assert_false(acl_allows_type(&req, &host, TYPE_ANY));
 }
 
 #define PTR_IN "000c 0001 00000000"
@@ -413,6 +429,7 @@ main(void)
 	    cmocka_unit_test(test_prerequisites_are_checked_by_name),
 	    cmocka_unit_test(test_unchecked_rdata_needs_a_listed_type),
 	    cmocka_unit_test(test_leases_only_needs_a_prerequisite),
+	    cmocka_unit_test(test_dhcid_deletion_gives_no_right_to_other_types),
 	    cmocka_unit_test(test_name_that_corrupts_a_zone_file_is_not_added),
 	};
 
