@@ -126,13 +126,6 @@ AS_CASE([$with_systemd_unit_dir],
 AC_SUBST([unitdir], [$with_systemd_unit_dir])
 AM_CONDITIONAL([SYSTEMD_UNIT], [test "x$with_systemd_unit_dir" != xno])
 
-# Each worker has its own UDP socket if the kernel can balance the load; see
-# lib/base/compat.h.
-AC_ARG_ENABLE([reuseport], [AS_HELP_STRING([--disable-reuseport],
-    [let all workers share one UDP socket per address])])
-AS_IF([test "x$enable_reuseport" = xno],
-    [AC_DEFINE([SO_LOAD_BALANCE], [0], [workers share UDP sockets])])
-
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
 PKG_CHECK_MODULES([CONFIG], [libconfig >= 1.5])
 

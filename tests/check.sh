@@ -178,7 +178,7 @@ step_standards()
 }
 
 # Approximates a BSD build: clang, bmake, the options of doc/INSTALL.md 3,
-# and no EVP_MAC, SO_REUSEPORT, libseccomp or systemd.
+# and no EVP_MAC, libseccomp or systemd.
 portable_build()
 {
 	options=$(sed -n '/^ *\.\/configure /,/[^\\]$/p' doc/INSTALL.md |
@@ -186,14 +186,13 @@ portable_build()
 	# Word splitting is intended.
 	# shellcheck disable=SC2086
 	build_in build-portable clang $options --with-hmac=hmac_ctx \
-	    --disable-reuseport --without-libseccomp --without-systemd-unit-dir
+	    --without-libseccomp --without-systemd-unit-dir
 }
 
 # Verifies that the options of the portable build took effect.
 is_portable()
 {
-	grep -qx '#define SO_LOAD_BALANCE 0' build-portable/config.h &&
-	    nm -u build-portable/ddns-mux | grep -q ' HMAC_Init_ex' &&
+	nm -u build-portable/ddns-mux | grep -q ' HMAC_Init_ex' &&
 	    ! build-portable/ddns-mux -V | grep seccomp
 }
 
@@ -350,7 +349,7 @@ step_freebsd()
 
 step_openbsd()
 {
-	shim_build openbsd pledge --with-hmac=hmac_ctx --disable-reuseport &&
+	shim_build openbsd pledge --with-hmac=hmac_ctx &&
 	    run_shimmed openbsd
 }
 

@@ -171,7 +171,7 @@ listen_both(struct sink_target *t)
 
 	for (;;) {
 		addr_set_port(&here, 0);
-		t->udp = sock_listen_udp(&here, false);
+		t->udp = sock_listen_udp(&here);
 		if (t->udp == -1 || sock_local_addr(t->udp, &here) == -1)
 			err(1, "cannot listen on UDP");
 		t->tcp = sock_listen_tcp(&here);

@@ -168,7 +168,7 @@ start_generation(struct daemon *d)
 	*c = world.conf;
 	if (d->current != NULL) {
 		g->number = d->current->number + 1;
-		c->workers = 1 + below((unsigned)d->listen.listeners[0].nfds);
+		c->workers = 1 + below(world.conf.workers);
 	}
 	for (i = c->ntargets - 1; i > 0; i--) {
 		size_t other = below((unsigned)i + 1);
@@ -211,8 +211,7 @@ daemon_init(unsigned index)
 
 	*d = (struct daemon){.index = index, .listen.count = 1};
 	must(addr_parse("127.0.0.1", 53, &l->addr));
-	while (l->nfds < world.conf.workers)
-		l->fds[l->nfds++] = host_listen();
+	l->fd = host_listen();
 }
 
 void
@@ -287,10 +286,8 @@ daemon_compare(struct daemon *d)
 void
 daemon_receive(struct daemon *d, unsigned op, const uint8_t *data, size_t len)
 {
-	const struct listener *l = &d->listen.listeners[0];
-
 	if (d->has_power)
-		host_arrive(l->fds[below((unsigned)l->nfds)], op, data, len);
+		host_arrive(d->listen.listeners[0].fd, op, data, len);
 }
 
 /* ---- faults */
@@ -299,15 +296,13 @@ void
 daemon_lose_power(struct daemon *d)
 {
 	struct child *c;
-	size_t i;
 
 	d->has_power = false;
 	CHILDREN_FOREACH (c, d->previous)
 		process_kill(&c->process, false);
 	CHILDREN_FOREACH (c, d->current)
 		process_kill(&c->process, false);
-	for (i = 0; i < d->listen.listeners[0].nfds; i++)
-		host_drain(d->listen.listeners[0].fds[i]);
+	host_drain(d->listen.listeners[0].fd);
 }
 
 void

@@ -202,7 +202,6 @@ host_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
 		return -1;
 	peer->remote = client_address(d->op, (uint16_t)(CLIENT_PORT + d->op));
 	peer->local = (struct addr){0};
-	peer->waited_us = clock_now.now_us - d->sent_us;
 	must(d->len <= cap);
 	memcpy(data, d->data, d->len);
 	return (ssize_t)d->len;
@@ -226,7 +225,7 @@ host_send(const void *data, size_t len, const struct dgram_peer *peer)
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
 NEVER(bool, sock_is_nonlocal, const struct addr *a)
-NEVER(int, sock_listen_udp, const struct addr *local, bool is_balanced)
+NEVER(int, sock_listen_udp, const struct addr *local)
 NEVER(int, sock_listen_tcp, const struct addr *local)
 NEVER(int, sock_local_addr, int fd, struct addr *out)
 NEVER(bool, sock_restore_listener, int fd, bool is_tcp)

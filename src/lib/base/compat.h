@@ -25,20 +25,6 @@
 #endif
 
 /*
- * The socket option that balances datagrams across sockets bound to one
- * address. If it is 0, all workers share one socket.
- */
-#if defined(SO_LOAD_BALANCE)
-/* Disabled by configure. */
-#elif defined(__linux__)
-#define SO_LOAD_BALANCE SO_REUSEPORT
-#elif defined(SO_REUSEPORT_LB)
-#define SO_LOAD_BALANCE SO_REUSEPORT_LB
-#else
-#define SO_LOAD_BALANCE 0
-#endif
-
-/*
  * The type of the UNIX domain sockets between processes. Only SOCK_DGRAM is
  * atomic everywhere: FreeBSD 15 merges and splits SOCK_SEQPACKET records. But
  * the Linux sandbox could not stop a worker from addressing datagrams to other

@@ -161,9 +161,6 @@ enum cause_flag {
 	    "update dropped (too many in flight, in total or for this " \
 	    "key); check the latency of the servers, or raise " \
 	    "max_inflight_updates") \
-	X(STALE_REQUEST, "stale_request", DROPPED, 0, \
-	    "request dropped (too long in the receive queue); " \
-	    "check the load on this host, or raise client_deadline_ms") \
 	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_AUTHENTICATED, \
 	    "update dropped (every target of this zone is disabled); " \
 	    "run \"ddns-muxctl enable TARGET\"") \

@@ -2,7 +2,6 @@
 #include "lib/net/dgram.h"
 
 #include <sys/socket.h>
-#include <sys/time.h>
 #include <sys/uio.h>
 
 #include <netinet/in.h>
@@ -10,13 +9,11 @@
 #include <string.h>
 
 #include "lib/base/compat.h"
-#include "lib/base/mono.h"
 
-/* Aligned buffer for the control messages of one datagram. */
+/* Aligned buffer for the control message of one datagram. */
 union control {
 	struct cmsghdr align;
-	uint8_t data[CMSG_SPACE(sizeof(struct in6_pktinfo)) +
-		     CMSG_SPACE(sizeof(struct timeval))];
+	uint8_t data[CMSG_SPACE(sizeof(struct in6_pktinfo))];
 };
 
 /* The CMSG macros and the fields of their results have other types on each
@@ -70,23 +67,6 @@ dgram_enable_pktinfo(int fd, sa_family_t family)
 	int on = 1;
 
 	return setsockopt(fd, level, option, &on, sizeof(on)) == 0;
-}
-
-/* Returns the time since arrival; 0 if unknown or the clock stepped back. */
-static uint64_t
-waited_us(struct msghdr *msg)
-{
-	struct timespec now;
-	struct timeval arrival;
-	int64_t us;
-
-	if (!cmsg_get(
-		msg, SOL_SOCKET, SCM_TIMESTAMP, &arrival, sizeof(arrival)))
-		return 0;
-	wall_timespec(&now);
-	us = (int64_t)(now.tv_sec - arrival.tv_sec) * 1000000 +
-	     now.tv_nsec / 1000 - arrival.tv_usec;
-	return us > 0 ? (uint64_t)us : 0;
 }
 
 /* Stores the destination address of msg in *to, if the kernel reported it. */
@@ -144,7 +124,6 @@ dgram_receive(int fd, void *data, size_t cap, struct dgram_peer *peer)
 	if (len == -1)
 		return -1;
 	get_destination(&msg, &peer->local);
-	peer->waited_us = waited_us(&msg);
 	return len;
 }
 

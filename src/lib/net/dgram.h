@@ -15,7 +15,6 @@
 struct dgram_peer {
 	struct addr remote;
 	struct addr local; /* AF_UNSPEC unless bound to a wildcard address */
-	uint64_t waited_us; /* time in the receive buffer; 0 if unknown */
 };
 
 /* Makes the kernel report the destination address of received datagrams.

@@ -144,21 +144,13 @@ sock_is_nonlocal(const struct addr *addr)
 }
 
 int
-sock_listen_udp(const struct addr *local, bool is_balanced)
+sock_listen_udp(const struct addr *local)
 {
-	int on = 1, fd;
+	int fd = open_socket(local, SOCK_DGRAM);
 
-	fd = open_socket(local, SOCK_DGRAM);
 	if (fd == -1)
 		return -1;
 	grow_recv_buffer(fd);
-	/* Timestamps let a worker detect requests that were queued too long:
-	 * see waited_us in lib/net/dgram.h. */
-	if (is_balanced && (setsockopt(fd, SOL_SOCKET, SO_LOAD_BALANCE, &on,
-				sizeof(on)) == -1 ||
-			       setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on,
-				   sizeof(on)) == -1))
-		return close_and_fail(fd);
 	if (addr_is_wildcard(local) &&
 	    !dgram_enable_pktinfo(fd, local->sa.sa_family))
 		return close_and_fail(fd);

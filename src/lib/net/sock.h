@@ -27,9 +27,8 @@
  * added. Returns false if no socket can be opened for the test.
  */
 bool sock_is_nonlocal(const struct addr *addr);
-/* Opens a UDP listener. With is_balanced, each worker can have its own on the
- * same address (SO_LOAD_BALANCE). Returns the descriptor, or -1 with errno. */
-int sock_listen_udp(const struct addr *local, bool is_balanced);
+/* Opens a UDP listener. Returns the descriptor, or -1 with errno. */
+int sock_listen_udp(const struct addr *local);
 /* Opens a TCP listener. Returns the descriptor, or -1 with errno. */
 int sock_listen_tcp(const struct addr *local);
 /* Stores the local address and port of fd in *out. Returns 0, or -1 with

@@ -195,9 +195,9 @@ describe_limits(FILE *out, const struct status *status,
     void (*line)(FILE *out, const char *label, const char *text))
 {
 	static const enum counter limits[] = {STAT_LATE_RESPONSE,
-	    STAT_STALE_REQUEST, STAT_TCP_LIMIT, STAT_TCP_EVICTED,
-	    STAT_RATE_LIMITED, STAT_QUERY_LIMIT, STAT_TRANSFER_LIMIT,
-	    STAT_RELAY_FAILED, STAT_UNSIGNED_DENIED};
+	    STAT_TCP_LIMIT, STAT_TCP_EVICTED, STAT_RATE_LIMITED,
+	    STAT_QUERY_LIMIT, STAT_TRANSFER_LIMIT, STAT_RELAY_FAILED,
+	    STAT_UNSIGNED_DENIED};
 	char text[LOG_LINE_MAX];
 	size_t i;
 

@@ -113,7 +113,7 @@ child_fork(struct child *child, struct worker_setup *setup)
 void
 child_run(const struct worker_setup *setup)
 {
-	int keep[WORKER_PARENT_FDS + (LISTENERS_MAX + 1) * CONF_WORKERS_MAX];
+	int keep[WORKER_PARENT_FDS + LISTENERS_MAX + CONF_WORKERS_MAX];
 	size_t n = 0, i;
 
 	keep[n++] = setup->stats_fd;
@@ -122,8 +122,7 @@ child_run(const struct worker_setup *setup)
 	for (i = 0; i < setup->conf->workers; i++)
 		keep[n++] = setup->relays->fds[i][i != setup->index];
 	for (i = 0; i < setup->listen->count; i++)
-		n += listen_worker_fds(&setup->listen->listeners[i],
-		    setup->index, setup->conf->workers, keep + n);
+		keep[n++] = setup->listen->listeners[i].fd;
 	privs_close_fds_except(keep, n);
 	/* The inherited descriptors would bypass the limits of may_log(). */
 	if (!detach_replace_stdio(setup->log_fd)) {

@@ -19,13 +19,14 @@
 #define SUSPENDED_US 2000000
 #define RETRY_US 100000
 
-/* Covers the sockets of all workers and the pipes of all generations. */
+/* Covers the listeners and the pipes of all generations. */
 static bool
 raise_fd_limit(const struct conf *conf)
 {
 	return privs_raise_fd_limit(
-	    worker_max_fds(conf) + conf->ntargets * GENERATIONS_MAX +
-	    (size_t)conf->workers * (conf->nlisten_udp + 5 * GENERATIONS_MAX));
+	    worker_max_fds(conf) +
+	    GENERATIONS_MAX * ((size_t)LISTENERS_MAX + conf->ntargets +
+				  5 * (size_t)conf->workers));
 }
 
 static bool
@@ -238,8 +239,7 @@ start_worker(struct generation *generation, struct child *child)
 	    .addrs = generation->resolver.addrs};
 	pid_t pid;
 
-	listen_restore(
-	    &generation->listen, child->index, generation->conf->workers);
+	listen_restore(&generation->listen);
 	pid = child_fork(child, &setup);
 	if (pid == 0) {
 		/* Wipe the secrets of other generations in the new worker. */

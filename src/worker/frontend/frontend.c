@@ -74,30 +74,21 @@ frontend_set_time(struct frontend *frontend, uint64_t now_us, uint64_t now_s)
 	frontend->now_s = frontend->verifier.now_s = now_s;
 }
 
-enum udp_result
+bool
 frontend_receive_udp(struct frontend *frontend, int fd)
 {
-	static const struct request unparsed = {.is_tcp = false};
 	struct slot *slot = frontend->slots.spare;
 	struct dgram_peer peer;
 	ssize_t len = dgram_receive(fd, slot->data, DNS_MSG_MAX, &peer);
 
 	/* No datagram, or an ICMP error for an earlier response. */
 	if (len == -1)
-		return UDP_NONE;
+		return false;
 	frontend->stats.worker.count[STAT_RECEIVED_UDP]++;
-	/* The client has timed out and may have retried elsewhere. Applying the
-	 * update now could undo a later change. */
-	if (peer.waited_us >=
-	    (uint64_t)frontend->conf->client_deadline_ms * 1000) {
-		worker_stats_count(&frontend->stats, STAT_STALE_REQUEST,
-		    &peer.remote, &unparsed);
-		return UDP_STALE;
-	}
 	slot->origin = (struct request_origin){
 	    .fd = fd, .from = peer.remote, .to = peer.local};
 	slot_store(slot, slot->data, (size_t)len);
-	return UDP_REQUEST;
+	return true;
 }
 
 void

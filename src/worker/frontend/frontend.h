@@ -45,16 +45,9 @@ void frontend_free(struct frontend *frontend);
 void frontend_set_time(
     struct frontend *frontend, uint64_t now_us, uint64_t now_s);
 
-/* The result of frontend_receive_udp(). */
-enum udp_result {
-	UDP_REQUEST, /* the spare slot has a message */
-	UDP_STALE, /* dropped and counted: it had waited client_deadline_ms */
-	UDP_NONE /* no datagram was queued, or the socket had an error */
-};
-
 /* Receives a datagram from the listener fd into the spare slot (slot.h),
- * without blocking. */
-enum udp_result frontend_receive_udp(struct frontend *frontend, int fd);
+ * without blocking. Returns false if none is queued, or on a socket error. */
+bool frontend_receive_udp(struct frontend *frontend, int fd);
 /* Sends a UDP response of len octets from the address that the request was sent
  * to (RFC 2181 4.1). Errors are only counted, because clients retry. */
 void frontend_send_udp(struct frontend *frontend,

@@ -33,7 +33,7 @@ SLACK_KB = 2048
 RETRY_S = 0.5  # client retry interval
 # Each received message increments exactly one of these counters.
 OUTCOMES = ("accepted short_message not_request invalid_source "
-            "inflight_limit stale_request crypto_error bad_opcode "
+            "inflight_limit crypto_error bad_opcode "
             "malformed tc_bit_set bad_edns source_denied no_tsig bad_key "
             "bad_sig bad_time bad_trunc unknown_zone zone_denied "
             "name_denied type_denied type_unchecked outside_replay_window "

@@ -280,30 +280,6 @@ sendmsg(int fd, const struct msghdr *msg, int flags)
 	return fails(send_call(msg)) ? -1 : next(fd, msg, flags);
 }
 
-/* Applies the clock offset to the kernel's receive timestamps. */
-ssize_t
-recvmsg(int fd, struct msghdr *msg, int flags)
-{
-	struct cmsghdr *c;
-	ssize_t len;
-
-	NEXT(recvmsg);
-	len = next(fd, msg, flags);
-	if (control == NULL || len == -1)
-		return len;
-	for (c = CMSG_FIRSTHDR(msg); c != NULL; c = CMSG_NXTHDR(msg, c)) {
-		struct timeval arrival;
-
-		if (c->cmsg_level != SOL_SOCKET ||
-		    c->cmsg_type != SCM_TIMESTAMP)
-			continue;
-		memcpy(&arrival, CMSG_DATA(c), sizeof(arrival));
-		arrival.tv_sec += control->wall_s;
-		memcpy(CMSG_DATA(c), &arrival, sizeof(arrival));
-	}
-	return len;
-}
-
 int
 connect(int fd, const struct sockaddr *addr, socklen_t len)
 {

@@ -24,7 +24,7 @@ listen_on(const char *host, struct addr *local)
 
 	assert_true(addr_parse(host, 1, local));
 	addr_set_port(local, 0);
-	fd = sock_listen_udp(local, false);
+	fd = sock_listen_udp(local);
 	if (fd != -1)
 		assert_int_equal(sock_local_addr(fd, local), 0);
 	return fd;
@@ -47,16 +47,13 @@ check_echo(const char *bound, const char *host)
 	static const size_t lens[] = {0, 1, 100, PORTABLE_LEN_MAX, 65507};
 	struct addr local, dest, from;
 	struct dgram_peer peer;
-	int fd = listen_on(bound, &local), client, on = 1;
+	int fd = listen_on(bound, &local), client;
 	size_t i;
 
 	assert_true(addr_parse(host, addr_port(&local), &dest));
 	client = sock_connect_udp(&dest, NULL);
 	if (client == -1 && dest.sa.sa_family == AF_INET6)
 		skip_because("no IPv6 on the loopback interface");
-	/* The timestamp must not displace the destination address. */
-	assert_int_equal(
-	    setsockopt(fd, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)), 0);
 	assert_int_equal(sock_local_addr(client, &from), 0);
 	for (i = 0; i < sizeof(out); i++)
 		out[i] = (uint8_t)(i + i / 256);
