@@ -13,12 +13,17 @@
 /* Base of the clients' source ports. */
 #define CLIENT_PORT 10000
 
+struct reader {
+	struct reader *next;
+	struct coroutine *thread;
+};
+
 /* Queue n is read through descriptor 2 * n and written through 2 * n + 1. */
 struct queue_ends {
 	bool is_open;
 	bool has_ended; /* nothing more is written */
 	const struct process *process; /* that opened it, or NULL */
-	struct coroutine *reader;
+	struct reader *readers; /* every thread that has polled it */
 	struct datagram *first, **last;
 };
 
@@ -46,12 +51,22 @@ open_queue(void)
 	return (int)(2 * i);
 }
 
+/* The workers share a listener, and race for its datagrams. */
+static void
+wake_readers(const struct queue_ends *q)
+{
+	const struct reader *r;
+
+	for (r = q->readers; r != NULL; r = r->next)
+		process_wake(r->thread);
+}
+
 static void
 put(struct queue_ends *q, struct datagram *d)
 {
 	*q->last = d;
 	q->last = &d->next;
-	process_wake(q->reader);
+	wake_readers(q);
 }
 
 /* Dequeues a datagram. Returns NULL and sets errno if there is none. */
@@ -98,8 +113,15 @@ short
 host_ready(int fd, short events)
 {
 	struct queue_ends *q = queue_of(fd);
+	struct reader *r = q->readers;
 
-	q->reader = process_thread;
+	while (r != NULL && r->thread != process_thread)
+		r = r->next;
+	if (r == NULL) {
+		r = process_alloc(sizeof(*r));
+		*r = (struct reader){q->readers, process_thread};
+		q->readers = r;
+	}
 	return q->first != NULL || q->has_ended ? events & POLLIN : 0;
 }
 
@@ -126,7 +148,7 @@ host_close(int fd)
 
 	if (fd % 2 != 0) {
 		q->has_ended = true;
-		process_wake(q->reader);
+		wake_readers(q);
 		return;
 	}
 	host_drain(fd);
