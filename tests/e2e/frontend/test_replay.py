@@ -16,7 +16,7 @@ from target_util import wait_up
 from wire import NOTAUTH, golden, parse, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-# Enough source addresses that every worker receives a request.
+# Enough requests that several workers are likely to receive one.
 SOURCES = 24
 
 
@@ -63,7 +63,7 @@ def test_retransmission_gets_the_cached_response(start, targets, transport):
 
 @pytest.mark.parametrize("workers", [1, 4])
 def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
-    """The replay is detected by every worker."""
+    """The replay is detected by whichever worker receives it."""
     one, = targets("one")
     daemon = start([one], workers=workers)
     request = update()

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Helpers for tests of the daemon and its processes."""
 import collections
+import contextlib
 import os
 import re
 import signal
@@ -36,6 +37,18 @@ def proc_status(pid):
     with open(f"/proc/{pid}/status", encoding="ascii") as lines:
         return {field: words.split() for field, _, words in
                 (line.partition(":") for line in lines)}
+
+
+@contextlib.contextmanager
+def suspended(pid):
+    """Stops a process. If it is a worker, the others receive all requests."""
+    os.kill(pid, signal.SIGSTOP)
+    try:
+        wait_for(lambda: proc_status(pid)["State"][0] == "T", "not stopped")
+        yield
+    finally:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGCONT)
 
 
 def memory_kb(pid, field="VmRSS"):

@@ -145,7 +145,6 @@ def test_changed_settings_are_logged(start, targets):
 @pytest.mark.portable
 @pytest.mark.bsd_sandbox
 def test_number_of_workers_changes(start, targets, before, after):
-    """Every bound socket still has a reader after the reload."""
     one, = targets("one")
     daemon = start([one], workers=before)
     old = daemon.workers()

@@ -11,27 +11,33 @@ import time
 import pytest
 
 from client import TIMEOUT_S
-from daemon_util import (assert_responds, is_running, update, wait_for,
-                         wait_for_counters)
+from daemon_util import (assert_responds, is_running, suspended, update,
+                         wait_for)
 from expect import SIGNED, check
 from fake import Gate, after, ok, healthy
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
 from shim import FRAME_PIPE, fixture_library, fixture_shim  # noqa: F401
 from target_util import conditional_update
-from wire import NOERROR, YXDOMAIN, golden, parse, rr, sign
+from wire import NOERROR, SERVFAIL, YXDOMAIN, address, golden, parse, rr, sign
 
-SOURCES = 16  # enough clients to reach both workers
+SOURCES = 16
+OTHER_ZONE = "other.test"  # belongs to worker 1 of 2; wire.ZONE to worker 0
 
 
-def hold_updates(stack, daemon, gate, count):
-    """Sends count updates and waits until the gate holds them all. Returns
-    [(client, request)]."""
+def send_updates(stack, daemon, count):
+    """Sends count updates. Returns [(client, request)]."""
     found = [(stack.enter_context(daemon.udp_client()), conditional_update())
              for _ in range(count)]
     for client, request in found:
         client.send(request)
-    gate.wait(count)
     return found
+
+
+def assert_other_zone_is_served(daemon):
+    request = sign(golden(zone=OTHER_ZONE,
+                          updates=[address(f"other.{OTHER_ZONE}")]))
+    with daemon.udp_client() as client:
+        assert parse(client.exchange(request)).rcode == NOERROR
 
 
 @pytest.mark.parametrize("number", [0, 1])
@@ -42,10 +48,16 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
     ever gets the result of another."""
     one, = targets("one")
     gate = Gate()
-    one.reset(gate)
     daemon = start([one.config(timeout_ms=ENDLESS_MS)], workers=2,
                    **NO_DEADLINE)
-    sent = hold_updates(stack, daemon, gate, SOURCES)
+    with suspended(daemon.workers()[0]):
+        sent = send_updates(stack, daemon, SOURCES // 2)
+        assert_other_zone_is_served(daemon)  # so worker 1 has read them all
+        one.reset(gate)
+    gate.wait(SOURCES // 2)
+    with suspended(daemon.workers()[1]):
+        sent += send_updates(stack, daemon, SOURCES // 2)
+        gate.wait(SOURCES)
     previous = {r.owner for r in gate.held}
     killed = daemon.workers()[number]
     os.kill(killed, signal.SIGKILL)
@@ -212,26 +224,22 @@ def test_health_check_is_retried_after_a_worker_dies(start, targets):
     daemon.ctl("wait")
 
 
-def test_resumed_worker_discards_stale_updates(start, targets,
-                                               stack):
-    """Clients may have retried through the other worker meanwhile, so a stale
-    update could undo later changes."""
+def test_stopped_worker_leaves_other_zones_in_service(start, targets):
+    daemon = start(targets("one"), workers=2, **NO_DEADLINE)
+    with suspended(daemon.workers()[0]):
+        for _ in range(SOURCES):
+            assert_other_zone_is_served(daemon)
+    assert not daemon.log.find("killed")
+
+
+def test_resumed_worker_forwards_no_expired_update(start, targets):
+    """The other worker has relayed the update, and reported its failure."""
     one, = targets("one")
-    daemon = start([one], workers=2)
-    stopped = daemon.workers()[1]
-    os.kill(stopped, signal.SIGSTOP)
-    clients = [stack.enter_context(daemon.udp_client())
-               for _ in range(SOURCES)]
-    for client in clients:
-        client.send(conditional_update())
-    # Each missing response takes 0.5 s, which exceeds client_deadline_ms.
-    responded = sum(client.receive(0.5) is not None for client in clients)
-    os.kill(stopped, signal.SIGCONT)
-    for client in clients:
-        request = conditional_update()
-        check(client.exchange(request), request, SIGNED())
-    assert 0 < responded < SOURCES
-    assert len(one.received) == responded + SOURCES
-    wait_for_counters(
-        daemon, lambda c: c["stale_request"] == SOURCES - responded)
-    daemon.wait_log("too long in the receive queue")
+    daemon = start([one.config(timeout_ms=SHORT_MS)], workers=2,
+                   unconfirmed="servfail")
+    with suspended(daemon.workers()[0]), daemon.udp_client() as client:
+        request = update("expired")
+        check(client.exchange(request), request, SIGNED(SERVFAIL))
+    daemon.wait_log("timed out in the queue")
+    assert_responds(daemon.udp)
+    assert [r.owner for r in one.received] == ["h1"]

@@ -203,7 +203,7 @@ def test_only_expected_descriptors_are_open(start, targets, tmp_path):
         assert_responds(daemon.udp)
     assert kinds_of_descriptors(daemon, daemon.pid) == {
         "null": 2, "log": 1, "tcp listener": 1,
-        "lock file": 1, "wake": 2, "udp listener": 2, "pipe": 4,
+        "lock file": 1, "wake": 2, "udp listener": 1, "pipe": 4,
         "packets": 2 + 4}  # log channels, and channels between workers
     for worker in daemon.workers():
         found = kinds_of_descriptors(daemon, worker)

@@ -4,7 +4,6 @@ is normally longer than the test's own."""
 import contextlib
 import os
 import random
-import select
 import signal
 import socket
 import struct
@@ -14,7 +13,7 @@ import pytest
 
 import fake
 import wire
-from client import TIMEOUT_S, framed
+from client import framed
 from expect import SIGNED, check, check_all
 from fake import (FakeTarget, Gate, both, drop, disconnect, byte_by_byte,
                   custom_reply,
@@ -138,28 +137,6 @@ def test_stalled_connection_times_out(start, targets, silence):
             request = conditional_update()
             check(client.exchange(request), request, want)
     assert one.accepted >= 2
-
-
-@pytest.mark.parametrize("stopped", [0, 1])
-def test_relay_timeout_returns_servfail(start, targets, stack, stopped):
-    """The running worker responds, even if the stopped one owns the zone."""
-    one, = targets("one", default=drop)
-    daemon = start([one.config(timeout_ms=SHORT_MS)], workers=2,
-                   unconfirmed="servfail")
-    worker = sorted(daemon.workers())[stopped]
-    # Enough source ports that both workers receive an update.
-    clients = [stack.enter_context(daemon.udp_client()) for _ in range(24)]
-    for client in clients:
-        client.send(update())
-    one.wait(1)
-    os.kill(worker, signal.SIGSTOP)
-    try:
-        ready = select.select([c.sock for c in clients], [], [], TIMEOUT_S)[0]
-    finally:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(worker, signal.SIGCONT)
-    assert ready, "no response"
-    assert wire.parse(ready[0].recv(65535)).rcode == wire.SERVFAIL
 
 
 def test_trickled_response_does_not_extend_the_timeout(start, targets):

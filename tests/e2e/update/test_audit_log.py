@@ -1,16 +1,13 @@
 # SPDX-License-Identifier: ISC
 """The audit log, with scripted targets."""
-import contextlib
-import os
 import re
-import signal
 
 import pytest
 
 import audit_lines
 import mux
 import wire
-from daemon_util import assert_responds, wait_for
+from daemon_util import assert_responds, suspended, wait_for
 from fake import closed, drop, rcode
 from mux import ENDLESS_MS
 from wire import ZONE, address, message, rr, sign
@@ -30,15 +27,6 @@ def records_at_exit(daemon):
 
 def many(count):
     return [address(f"h{i}.{ZONE}") for i in range(count)]
-
-
-@contextlib.contextmanager
-def suspended(pid):
-    os.kill(pid, signal.SIGSTOP)
-    try:
-        yield
-    finally:
-        os.kill(pid, signal.SIGCONT)
 
 
 @pytest.mark.parametrize("workers", [1, 3])

@@ -115,7 +115,7 @@ def test_ban_on_unsigned_queries_is_named(start, targets):
 
 def test_limit_of_the_worker_that_owns_the_zone_is_named(start, targets, gate,
                                                          stack):
-    """The updates come from many ports, so that both workers receive some."""
+    """Either worker may receive an update."""
     one, = targets("one", default=gate)
     daemon = start([one.config(timeout_ms=ENDLESS_MS)], **NO_DEADLINE,
                    workers=2, max_inflight_updates=16, control_socket=True)
