@@ -20,7 +20,11 @@ mix(uint64_t h, const uint8_t *data, size_t len)
 	for (; len > 0; data += n, len -= n) {
 		n = len < sizeof(word) ? len : sizeof(word);
 		word = n;
-		memcpy(&word, data, n);
+		/* A constant size makes the usual case a single load. */
+		if (n == sizeof(word))
+			memcpy(&word, data, sizeof(word));
+		else
+			memcpy(&word, data, n);
 		h = (h ^ word) * UINT64_C(0x9e3779b97f4a7c15);
 		h ^= h >> 29;
 	}

@@ -257,14 +257,18 @@ grow(struct flow *f)
 static size_t
 put(struct conn *c, struct flow *f, const uint8_t *data, size_t len)
 {
-	size_t unread = f->written - f->read, i;
+	size_t unread = f->written - f->read, i, n;
 
 	if (f == &c->up && len > FLOW_CAPACITY - unread)
 		len = FLOW_CAPACITY - unread;
 	while (unread + len > f->size)
 		grow(f);
-	for (i = 0; i < len; i++)
-		f->data[(f->written + i) & (f->size - 1)] = data[i];
+	for (i = 0; i < len; i += n) {
+		size_t at = (f->written + i) & (f->size - 1);
+
+		n = smaller(len - i, f->size - at);
+		memcpy(f->data + at, data + i, n);
+	}
 	f->written += (uint32_t)len;
 	f->writes[f->nwrites % WRITES].end = f->written;
 	f->writes[f->nwrites++ % WRITES].at_us = clock_now.now_us;
@@ -276,12 +280,16 @@ put(struct conn *c, struct flow *f, const uint8_t *data, size_t len)
 static size_t
 get(struct flow *f, uint8_t *data, size_t cap)
 {
-	size_t len = f->arrived - f->read, i;
+	size_t len = f->arrived - f->read, i, n;
 
 	if (len > cap)
 		len = cap;
-	for (i = 0; i < len; i++)
-		data[i] = f->data[(f->read + i) & (f->size - 1)];
+	for (i = 0; i < len; i += n) {
+		size_t at = (f->read + i) & (f->size - 1);
+
+		n = smaller(len - i, f->size - at);
+		memcpy(data + i, f->data + at, n);
+	}
 	f->read += (uint32_t)len;
 	return len;
 }

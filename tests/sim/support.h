@@ -43,6 +43,12 @@ larger(uint64_t a, uint64_t b)
 	return a > b ? a : b;
 }
 
+static inline size_t
+smaller(size_t a, size_t b)
+{
+	return a < b ? a : b;
+}
+
 /* splitmix64 */
 static inline uint64_t
 draw(void)
