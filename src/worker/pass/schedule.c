@@ -12,6 +12,8 @@
 #define PROMPT_RETRIES 4
 #define RETRY_MIN_US 20000
 #define RETRY_MAX_US 8000000 /* or more, to respect LOAD_DIVISOR */
+/* After a miss, the backoff is at most this multiple of the last pass. */
+#define MISS_BACKOFF_FACTOR 5
 #define PASS_INTERVAL_US UINT64_C(3600000000) /* regardless of the load */
 #define EDIT_INTERVAL_US 300000000 /* within the load limit */
 /* A lost connection is often the start of an outage, which a poll shows. */
@@ -89,15 +91,18 @@ due_us(const struct schedule *schedule,
 		       mono_max(wait_us, RECONNECT_US);
 	if (reason == PASS_UNFINISHED && schedule->is_retry_prompt)
 		return schedule->retry_us;
+	/* A miss shortens the backoff, or one refused RRset would delay the
+	 * repair of all other names. */
 	if (reason == PASS_RETRY && schedule->retries > 0)
-		return schedule->retry_us;
+		return mono_min(schedule->retry_us,
+		    due_us(schedule, triggers, PASS_MISSED));
 	/*
 	 * A client keeps sending updates that the servers fail. Each is a miss,
 	 * so without limit_us the zone would be transferred without a pause.
 	 * Test: test_misses_stay_within_the_load_limit.
 	 */
 	if (reason == PASS_MISSED && triggers->missed_us >= schedule->pass_us)
-		return mono_max(schedule->retry_us, schedule->limit_us);
+		return mono_max(schedule->miss_us, schedule->limit_us);
 	if (reason == PASS_SERIAL && schedule->has_new_serial)
 		return triggers->routine_us;
 	/*
@@ -300,6 +305,9 @@ schedule_end_pass(struct schedule *schedule,
 		    RETRY_MAX_US + schedule->pause_us);
 	schedule->retry_us =
 	    now_us + schedule->pause_us / LOAD_DIVISOR + schedule->backoff_us;
+	schedule->miss_us = mono_min(schedule->retry_us,
+	    now_us + RETRY_MIN_US +
+		MISS_BACKOFF_FACTOR * (now_us - schedule->pass_us));
 }
 
 bool

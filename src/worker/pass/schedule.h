@@ -22,7 +22,8 @@ struct schedule {
 	bool has_edit_source; /* edits need not change the serial */
 	uint64_t compared_us; /* start of the last pass with transfers, or 0 */
 	uint64_t pass_us; /* start of the last pass, or its omission */
-	uint64_t retry_us; /* earliest next pass for a miss or a retry */
+	uint64_t retry_us; /* earliest next pass for a retry */
+	uint64_t miss_us; /* earliest next pass for a miss */
 	uint64_t limit_us; /* the load limit on the next pass for a miss */
 	uint64_t pause_us; /* between passes, for the load limit */
 	uint64_t backoff_us; /* the part of the retry delay that doubles */

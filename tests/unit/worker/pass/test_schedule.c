@@ -72,7 +72,7 @@ test_next_pass(void **state)
 		struct schedule_next next;
 
 		s.pass_us = s.compared_us = START;
-		s.retry_us = RETRY;
+		s.retry_us = s.miss_us = RETRY;
 		next = schedule_next(&s, &rows[i].triggers, want->due_us);
 		check_row_int(rows[i].name, next.due_us, want->due_us);
 		check_row_int(rows[i].name, next.reason, want->reason);
@@ -196,6 +196,25 @@ test_retries_back_off_until_there_is_progress(void **state)
 }
 
 static void
+test_miss_shortens_the_backoff_after_a_short_pass(void **state)
+{
+	const struct schedule_triggers miss = {.missed_us = START};
+	const struct schedule_result failed = {.needs_retry = true};
+	struct schedule s = {.pass_us = START,
+	    .compared_us = START,
+	    .retries = 20,
+	    .backoff_us = 8 * SECOND};
+
+	(void)state;
+	schedule_end_pass(&s, &failed, START + SECOND / 10);
+	assert_in_range(schedule_next(&s, &miss, START).due_us,
+	    START + SECOND / 2, START + SECOND);
+	schedule_end_pass(&s, &failed, START + 2 * SECOND);
+	assert_int_equal(
+	    schedule_next(&s, &miss, START).due_us, START + 10 * SECOND);
+}
+
+static void
 test_pause_follows_the_transfer_time(void **state)
 {
 	struct schedule_result result = {.transfer_us = SECOND};
@@ -257,6 +276,7 @@ main(void)
 	    cmocka_unit_test(test_repeated_misses_let_a_slow_transfer_finish),
 	    cmocka_unit_test(test_lower_serial_is_reported),
 	    cmocka_unit_test(test_retries_back_off_until_there_is_progress),
+	    cmocka_unit_test(test_miss_shortens_the_backoff_after_a_short_pass),
 	    cmocka_unit_test(test_pause_follows_the_transfer_time),
 	    cmocka_unit_test(test_omitted_pass_serves_no_request),
 	    cmocka_unit_test(test_request_ends_the_backoff),
