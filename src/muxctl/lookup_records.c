@@ -180,10 +180,12 @@ is_from_wildcard(struct session *session, size_t target,
 	       is_repeated_below(session, target, records, 0);
 }
 
-/* Returns the version of the name's last change on a target, or 0. A repair
- * also writes versions from the marker, which are not times of a change. */
+/* Returns the version of the name's last change on a target, or 0, and notes a
+ * pin. A repair also writes versions from the marker, which are not times of a
+ * change. */
 static uint64_t
-query_version(struct session *session, size_t target, const struct name *name)
+query_version(
+    struct session *session, size_t target, struct lookup_records *records)
 {
 	struct name_hash hash;
 	struct marker marker;
@@ -192,7 +194,7 @@ query_version(struct session *session, size_t target, const struct name *name)
 	uint64_t version;
 	struct rr rr;
 
-	if (!metadata_hash(name, &hash) ||
+	if (!metadata_hash(&records->name, &hash) ||
 	    !session_query_marker(session, target, &marker))
 		return 0;
 	owner = metadata_owner(session->zone, &hash);
@@ -200,6 +202,8 @@ query_version(struct session *session, size_t target, const struct name *name)
 		MSG_ANSWER_FOUND ||
 	    !metadata_parse_stamp(rr.rdata, &stamp))
 		return 0;
+	if (version_is_pin(&stamp))
+		targets_add(&records->pinned, target);
 	version = version_newest(&stamp);
 	if (version <= version_after(marker.purged) ||
 	    version == version_after(marker.synced))
@@ -218,8 +222,8 @@ query_last_change(struct session *session, struct lookup_records *records)
 	if (session->zone == NULL)
 		return;
 	TARGETS_FOREACH (t, records->authoritative)
-		version = version_max(
-		    version, query_version(session, t, &records->name));
+		version =
+		    version_max(version, query_version(session, t, records));
 	records->is_edited = version_is_edit(version);
 	if (!records->is_edited)
 		records->changed_s =

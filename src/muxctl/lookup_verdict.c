@@ -322,7 +322,13 @@ lookup_verdict_judge(
 
 	sbuf_add(text, name_text(&lookup_verdict_subject(host)->name, name));
 	verdict = describe_host(host, conf, text);
-	if (differing != NULL)
+	if (differing != NULL && !targets_is_empty(differing->pinned))
+		sbuf_addf(text,
+		    "; the records that %s had when it joined are in conflict: "
+		    "run \"ddns-muxctl status\" for the command that resolves "
+		    "it",
+		    conf->targets[targets_first(differing->pinned)].name);
+	else if (differing != NULL)
 		sbuf_addf(text,
 		    "; the name servers differ: run \"ddns-muxctl %s\"",
 		    zone_set_find(&conf->sync_zones, &differing->name) != NULL

@@ -31,6 +31,7 @@ struct op {
 	const struct process *process; /* the worker that forwarded it */
 	struct op *original; /* with which the mux has coalesced it */
 	bool has_target; /* that is enabled; otherwise the mux drops it */
+	bool is_unmarked; /* its zone is not marked, so it needs all targets */
 	enum rcode rcode; /* of its response */
 	uint64_t responded_us, acked_us; /* 0: not yet */
 	uint64_t version; /* of its last attempt */

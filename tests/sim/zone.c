@@ -749,9 +749,9 @@ node_text(const struct zone_node *node, char text[ZONE_TEXT])
 			append(text, "%s %02x/%u ", types[i].text,
 			    node->rrsets[i].values, node->rrsets[i].ttl_min);
 	}
-	append(text, "|");
+	append(text, zone_is_pinned(node) ? "| pin" : "|");
 	for (i = 0; i <= RRSET_ANY; i++) {
-		if (node->stamped[i] != 0)
+		if (node->stamped[i] > PIN_VERSION)
 			append(text, " %s@%.5f", types[i].text,
 			    world_version_s(node->stamped[i]));
 	}

@@ -18,6 +18,7 @@
 
 #define SYNC_NOW_MS UINT64_C(1700000000000)
 #define FUTURE "9000000000000000000" /* a version after SYNC_NOW_MS */
+#define PIN "*1"
 #define SYNC_TTL 60
 #define NINE_TYPES "d50 e50 f50 g50 h50 i50 j50 k50 l50"
 

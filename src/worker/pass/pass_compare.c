@@ -282,6 +282,9 @@ log_verdicts(const struct run *run)
 		TARGETS_FOREACH (t, name->repair.targets)
 			sbuf_addf(&repaired, "; repairing %s",
 			    run->session->conf->targets[t].name);
+		TARGETS_FOREACH (t, name->pinned)
+			sbuf_addf(&repaired, "; pinned on %s",
+			    run->session->conf->targets[t].name);
 		log_debug("zone %.200s: %.400s: %s%s", run->zone,
 		    name_text(&owner, name_buf), verdicts[name->verdict],
 		    repaired.text);

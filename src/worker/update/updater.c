@@ -518,6 +518,8 @@ adopt_dry_runs(const struct updater *updater, struct update *update)
 {
 	size_t t;
 
+	if (update->req->msg.counts[MSG_PREREQ] == 0)
+		return; /* there was no dry run */
 	fanout_send(&update->fanout, update->txn.holders, updater->now_us);
 	TARGETS_FOREACH (t, update->txn.holders)
 		fanout_store(&update->fanout, t, &update->txn.dry_runs[t]);

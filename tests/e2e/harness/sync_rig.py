@@ -440,10 +440,15 @@ class Daemon(mux.Mux):
 
     def sync_from(self, server, options=("--yes",), status=0):
         """Runs "ddns-muxctl sync", and returns its output."""
+        return self.command("sync", FORWARD, "--from", server.name, *options,
+                            status=status)
+
+    def command(self, *words, status=0):
+        """Runs a command of ddns-muxctl that needs the configuration."""
         done = subprocess.run(
-            [mux.CTL, "-f", self.file, "sync", FORWARD, "--from", server.name,
-             *options], stdin=subprocess.DEVNULL, capture_output=True,
-            text=True, timeout=mux.START_LIMIT, check=False)
+            [mux.CTL, "-f", self.file, *words], stdin=subprocess.DEVNULL,
+            capture_output=True, text=True, timeout=mux.START_LIMIT,
+            check=False)
         assert done.returncode == status, done
         return done.stdout + done.stderr
 

@@ -76,7 +76,6 @@ class Site:
         return [server.axfr(self.zone) for server in self.servers.values()]
 
     def wait_for_conflict(self):
-        """The pass that finds it writes a nonce into each marker."""
         self.daemon.ctl("wait", status=1)
 
     def stamp_owner(self, host):

@@ -81,9 +81,7 @@ def test_advice_for_a_conflict_while_the_source_is_down(rig, is_lost):
 @pytest.mark.parametrize("has_stamp", [False, True])
 def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(
         rig, has_stamp):
-    """The holder has a lease of a name that is static on the new server. If the
-    source has a stamp of that name, the fill gives its version to the static
-    record, which then looks like a record that the fill has written."""
+    """The holder has a lease of a name that is static on the new server."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
     daemon, source, holder = rig.quick_start("pdns", "bind", records="")
     if has_stamp:
@@ -129,7 +127,7 @@ def test_static_name_does_not_get_the_owner_of_a_lease(rig):
 
 
 def test_server_that_is_removed_and_added_again_keeps_its_records(rig):
-    """Meanwhile the source is alone, and gets the right to edit back."""
+    """Meanwhile the source is alone, and sees no conflict."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
     daemon, rehearsal = rig.quick_start("pdns", records="")
     production = rig.add("bind", PRODUCTION)

@@ -19,7 +19,6 @@
 	MARKER(.synced = SYNCED, .purged = FLOOR, .has_edit_right = true)
 #define RESTORED MARKER(.synced = 10, .purged = 5)
 #define FILLING MARKER(.purged = FLOOR, .nonce = NONCE)
-#define UNRESOLVED MARKER(.synced = SYNCED, .purged = FLOOR, .nonce = NONCE)
 #define PROVISIONAL MARKER(.synced = SYNCED, .has_edit_right = true)
 #define FOREIGN {.lineage = 2, .synced = SYNCED, .purged = FLOOR}
 #define UNMARKED {.lineage = 0}

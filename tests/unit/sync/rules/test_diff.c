@@ -190,6 +190,23 @@ test_target_with_too_many_names_is_left_out(void **state)
 }
 
 static void
+test_pins_do_not_expire_and_are_bounded(void **state)
+{
+	struct diff d = {.zone = &sync_zone, .expiry = VERSION_INFINITE};
+	uint64_t id;
+
+	(void)state;
+	transfer_host(&d, 0, PIN, "a1");
+	for (id = 0; id < DIFF_SIZE_MAX / sizeof(struct diff_name); id++)
+		assert_true(name_sums_add(&d.pins[1], id, 0));
+	assert_true(diff_end_first(&d, 3));
+	assert_int_equal(d.too_large, 2);
+	assert_int_equal(d.count, 1);
+	assert_int_equal(d.nexpired[0], 0);
+	diff_free(&d);
+}
+
+static void
 test_full_digest_table_fails_its_target(void **state)
 {
 	const uint8_t data[] = {0, 0, TYPE_TXT, 0, 0, 0, 0, 0};
@@ -233,6 +250,7 @@ main(void)
 	    cmocka_unit_test(test_two_stamps_are_invalid),
 	    cmocka_unit_test(test_changes_are_per_rrset),
 	    cmocka_unit_test(test_target_with_too_many_names_is_left_out),
+	    cmocka_unit_test(test_pins_do_not_expire_and_are_bounded),
 	    cmocka_unit_test(test_full_digest_table_fails_its_target),
 	    cmocka_unit_test(test_baseline_needs_all_targets),
 	};

@@ -78,7 +78,11 @@ test_right_is_granted_and_lost(void **state)
 		.flagged = ONLY_SOURCE},
 	    {"edit", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
 		ONLY_SOURCE, .is_edit = true},
-	    {"lost with the marker", {{FILLING, "", "a1"}, {CURRENT, "", "a2"}},
+	    {"kept beside a pin",
+		{{FLAGGED, "", "a1"}, {CURRENT, "", ""}, {CURRENT, PIN, "a2"}},
+		RIGHT_HELD, ONLY_SOURCE, .is_edit = true},
+	    {"lost with the marker",
+		{{FILLING, PIN, "a1"}, {CURRENT, "", "a2"}},
 		.right = RIGHT_NONE},
 	    {"the difference stays a conflict",
 		{{CURRENT, "", "a1"}, {CURRENT, "", "a2"}},
@@ -87,137 +91,6 @@ test_right_is_granted_and_lost(void **state)
 
 	(void)state;
 	check_steps(steps, NELEM(steps));
-}
-
-static void
-test_own_records_of_a_new_copy_revoke_the_right(void **state)
-{
-	static const struct step steps[] = {
-	    {"a copied record, which a client has deleted since",
-		{{FLAGGED, "a50", ""}, {FILLING, "a40", "a1"}}, RIGHT_HELD,
-		.flagged = ONLY_SOURCE},
-	    {"its own record", {{FLAGGED, "", ""}, {FILLING, "", "a1"}},
-		.right = RIGHT_REVOKED},
-	    {"a conflict", {{CURRENT, "", ""}, {FILLING, "", "a1"}},
-		.right = RIGHT_NONE},
-	    {"a grant while the copy was no target",
-		{{FLAGGED, "", ""}, {UNRESOLVED, "", "a1"}},
-		.right = RIGHT_REVOKED},
-	};
-
-	(void)state;
-	check_steps(steps, NELEM(steps));
-}
-
-/* The last copy has a record of its own, and lacks a stamp of that name. */
-static void
-test_own_records_get_no_version_before_the_right_is_gone(void **state)
-{
-	static const struct {
-		const char *name;
-		struct copy source;
-		bool is_postponed;
-	} rows[] = {
-	    {"flagged", {FLAGGED, "a50", ""}, true},
-	    {"down", DOWN, true},
-	    {"not flagged", {CURRENT, "a50", ""}, false},
-	};
-	size_t i;
-
-	(void)state;
-	for (i = 0; i < NELEM(rows); i++) {
-		const struct copy copies[COPIES] = {
-		    rows[i].source, {CURRENT, "a50", ""}, {FILLING, "", "a1"}};
-		struct passes passes = {.source = SOURCE};
-		struct marker_plan next;
-
-		plan_pass(&passes, copies);
-		next = plan_markers(&passes.plan, passes.diff.markers, 0, 0);
-		check_row_int(rows[i].name,
-		    passes.diff.names[0].repair.targets == 0,
-		    rows[i].is_postponed);
-		check_row_int(rows[i].name,
-		    marker_is_unversioned(&next.markers[2]),
-		    rows[i].is_postponed);
-		free_passes(&passes);
-	}
-}
-
-static void
-test_nonce_stays_until_the_conflicts_are_resolved(void **state)
-{
-	static const struct row {
-		const char *name;
-		struct copy copies[COPIES];
-		uint64_t nonce; /* of the second copy, after the pass */
-	} rows[] = {
-	    {"no conflict", {{CURRENT, "", ""}, {FILLING, "", ""}}, 0},
-	    {"its own record", {{CURRENT, "", ""}, {FILLING, "", "a1"}}, NONCE},
-	    {"a clash between the others",
-		{{FLAGGED, "", "a1"}, {FILLING, "", ""},
-		    {CURRENT, "c50", "c1"}},
-		0},
-	    {"sync has just been turned on",
-		{{MARKER(.synced = SYNCED), "", ""}, {UNMARKED, "", "a1"}},
-		MARKER_NONCE_CONFLICT},
-	    {"a conflict without the right",
-		{{CURRENT, "", ""}, {CURRENT, "", "a1"}},
-		MARKER_NONCE_CONFLICT},
-	    {"an edit while the source is down",
-		{DOWN, {CURRENT, "", "a1"}, {CURRENT, "", ""}}, 0},
-	    {"not resolved", {{CURRENT, "", ""}, {UNRESOLVED, "", "a1"}},
-		NONCE},
-	    {"the source is down", {DOWN, {UNRESOLVED, "", "a1"}}, NONCE},
-	    {"resolved", {{CURRENT, "", "a1"}, {UNRESOLVED, "", "a1"}}, 0},
-	};
-	const struct row *row;
-
-	(void)state;
-	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct passes passes = {.source = SOURCE};
-		struct marker_plan next;
-
-		plan_pass(&passes, row->copies);
-		next = plan_markers(&passes.plan, passes.diff.markers, 0, 0);
-		check_row_int(row->name, next.markers[1].synced, SYNCED);
-		check_row_int(row->name, next.markers[1].nonce, row->nonce);
-		free_passes(&passes);
-	}
-}
-
-/* The first copy was down when the second joined, at the version NONCE. */
-static void
-test_earlier_update_does_not_replace_what_a_copy_has_brought(void **state)
-{
-	static const struct row {
-		const char *name;
-		struct copy copies[COPIES];
-		size_t conflicts;
-	} rows[] = {
-	    {"its own record",
-		{{CURRENT, "a40", "a2"}, {UNRESOLVED, "", "a1"},
-		    {CURRENT, "", ""}},
-		1},
-	    {"a later update",
-		{{CURRENT, "a50", "a2"}, {UNRESOLVED, "", "a1"},
-		    {CURRENT, "", ""}},
-		0},
-	    {"a record from the fill",
-		{{CURRENT, "a40", "a2"}, {UNRESOLVED, "", "a1"},
-		    {CURRENT, "", "a1"}},
-		0},
-	};
-	const struct row *row;
-
-	(void)state;
-	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct passes passes = {.source = SOURCE};
-
-		plan_pass(&passes, row->copies);
-		check_row_int(row->name, passes.plan.findings[1].conflicts,
-		    row->conflicts);
-		free_passes(&passes);
-	}
 }
 
 static void
@@ -347,9 +220,6 @@ test_version_of_an_edit(void **state)
 		.stamp = NULL},
 	    {"a new target lacks the RRset",
 		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}, {FILLING, "", ""}},
-		.stamp = "a30+ *20"},
-	    {"a new target has the RRset",
-		{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}, {FILLING, "", "a2"}},
 		.stamp = "a30+ *20"},
 	};
 	const struct row *row;
@@ -500,17 +370,6 @@ test_missed_leases_are_no_mass_deletion(void **state)
 }
 
 static void
-test_own_records_are_protected_before_the_second_pass(void **state)
-{
-	static const struct step step = {"provisional lineage",
-	    {{PROVISIONAL, "", ""}, {UNMARKED, "", "a1"}},
-	    .right = RIGHT_REVOKED};
-
-	(void)state;
-	check_steps(&step, 1);
-}
-
-static void
 test_attempts_of_a_copied_edit_expire(void **state)
 {
 	static const struct copy edited[COPIES] = {
@@ -625,20 +484,12 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_right_is_granted_and_lost),
-	    cmocka_unit_test(test_own_records_of_a_new_copy_revoke_the_right),
-	    cmocka_unit_test(
-		test_own_records_get_no_version_before_the_right_is_gone),
-	    cmocka_unit_test(test_nonce_stays_until_the_conflicts_are_resolved),
-	    cmocka_unit_test(
-		test_earlier_update_does_not_replace_what_a_copy_has_brought),
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
-	    cmocka_unit_test(
-		test_own_records_are_protected_before_the_second_pass),
 	    cmocka_unit_test(test_attempts_of_a_copied_edit_expire),
 	    cmocka_unit_test(test_target_is_behind_on_an_edit),
 	    cmocka_unit_test(test_restored_source_is_not_uninterrupted),

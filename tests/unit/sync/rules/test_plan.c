@@ -72,17 +72,20 @@ test_markers(void **state)
 		target_set written;
 		bool is_due; /* the markers are old enough to advance */
 		bool may_purge;
-		uint64_t nonces[COPIES]; /* in the written markers */
 	} rows[] = {
 	    {"equal", {{CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
 		.may_purge = true},
 	    {"a target down", {{CURRENT, "", ""}, DOWN}, .written = 0},
 	    {"due", {{CURRENT, "", ""}, {CURRENT, "", ""}}, 3, .is_due = true},
 	    {"due, a conflict", {{CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 3,
-		.is_due = true,
-		.nonces = {MARKER_NONCE_CONFLICT, MARKER_NONCE_CONFLICT}},
-	    {"due, a nonce is left", {{CURRENT, "", ""}, {UNRESOLVED, "", ""}},
-		3, .is_due = true},
+		.is_due = true},
+	    {"due, a pin", {{CURRENT, "", ""}, {CURRENT, PIN, "a1"}}, 3,
+		.is_due = true},
+	    {"a nonce from a conflict in 0.6.0",
+		{{CURRENT, "", ""},
+		    {MARKER(.synced = SYNCED, .purged = FLOOR, .nonce = 1), "",
+			"a1"}},
+		.written = 2},
 	    {"due, a target down", {{CURRENT, "", ""}, DOWN}, .is_due = true},
 	    {"due, a missed update",
 		{{CURRENT, "a50", "a1"}, {CURRENT, "", ""}}, .is_due = true},
@@ -99,11 +102,10 @@ test_markers(void **state)
 		.written = 2},
 	    {"filled but for a refused RRset",
 		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 2},
-	    {"own records, and a version to write",
-		{{CURRENT, "a25", "a2"}, {FILLING, "", "a1"}}, .written = 1,
-		.nonces = {MARKER_NONCE_CONFLICT}},
-	    {"own records", {{CURRENT, "", "a2"}, {FILLING, "", "a1"}},
-		.written = 3, .nonces = {MARKER_NONCE_CONFLICT, NONCE}},
+	    {"a pin is not written yet",
+		{{CURRENT, "", "a2"}, {FILLING, "", "a1"}}, .written = 0},
+	    {"pinned", {{CURRENT, "", "a2"}, {FILLING, PIN, "a1"}},
+		.written = 2},
 	};
 	const struct row *row;
 	size_t t;
@@ -125,7 +127,6 @@ test_markers(void **state)
 		check_row_int(row->name, next.targets, row->written);
 		check_row_int(row->name, next.may_purge, row->may_purge);
 		TARGETS_FOREACH (t, next.targets) {
-			expected.nonce = row->nonces[t];
 			check_row(row->name,
 			    marker_equal(&next.markers[t], &expected));
 		}
@@ -133,16 +134,96 @@ test_markers(void **state)
 	}
 }
 
+static const struct pin_row {
+	const char *name;
+	struct copy copies[COPIES];
+	size_t source;
+	target_set added; /* they get a pin */
+	target_set repaired; /* they get records or a stamp, and lose any pin */
+	target_set conflicts;
+} pin_rows[] = {
+    {"empty", {{FLAGGED, "", "a1"}, {FILLING, "", ""}}, .repaired = 2},
+    {"equal records", {{FLAGGED, "", "a1 t1"}, {FILLING, "", "a1"}},
+	.repaired = 2},
+    {"its own name", {{FLAGGED, "", ""}, {FILLING, "", "a1"}}, .added = 2,
+	.conflicts = 3},
+    {"its own TTL", {{FLAGGED, "", "a1"}, {FILLING, "", "A1"}}, .added = 2,
+	.conflicts = 3},
+    {"an expired stamp", {{FLAGGED, "", "a2"}, {FILLING, "*10", "a1"}},
+	.added = 2, .conflicts = 3},
+    {"a lease of that name",
+	{{FLAGGED, "a40 z40", "a2 z1"}, {FILLING, "", "a1"}, {FILLING, "", ""}},
+	.added = 2, .repaired = 4, .conflicts = 7},
+    {"an outdated record from the fill",
+	{{FLAGGED, "a50", ""}, {FILLING, "*20", "a1"}}, .repaired = 2},
+    {"an outdated record from a backup",
+	{{FLAGGED, "", ""}, {RESTORED, "", "a1"}}, .repaired = 2},
+    {"first start, only on the source",
+	{{UNMARKED, "", ""}, {UNMARKED, "", "a1"}}, .source = 1,
+	.conflicts = 3},
+    {"first start, not on the source",
+	{{UNMARKED, "", "a1"}, {UNMARKED, "", ""}}, .source = 1, .added = 1,
+	.conflicts = 3},
+    {"first start, no source", {{UNMARKED, "", "a1"}, {UNMARKED, "", "a2"}},
+	.source = TARGET_NONE, .added = 2, .conflicts = 3},
+    {"first start, a missed update",
+	{{UNMARKED, "a50", ""}, {UNMARKED, "", "a1"}}, .repaired = 2},
+    {"first start, the source is down",
+	{DOWN, {UNMARKED, "", "a1"}, {MARKER(.synced = SYNCED), "", ""}},
+	.conflicts = 6},
+    {"before the second pass", {{PROVISIONAL, "", ""}, {UNMARKED, "", "a1"}},
+	.added = 2, .conflicts = 3},
+    {"a later update", {{FLAGGED, "a50", "a2"}, {CURRENT, PIN, "a1"}},
+	.conflicts = 3},
+    {"an edit of the name",
+	{{FLAGGED, "", "a2"}, {CURRENT, PIN, "a1"}, {CURRENT, "", ""}},
+	.conflicts = 7},
+    {"copied by hand, the source is down",
+	{DOWN, {CURRENT, PIN, "a1"}, {CURRENT, "", "a1"}}, .repaired = 0},
+    {"the source returns",
+	{{FLAGGED, "", ""}, {CURRENT, PIN, "a1"}, {CURRENT, "", "a1"}},
+	.conflicts = 7},
+    {"no copy can supply the name",
+	{DOWN, {CURRENT, PIN, "a1"}, {FILLING, "", ""}}, .added = 4,
+	.conflicts = 6},
+    {"a partial repair gives no version",
+	{{FLAGGED, "", ""}, {CURRENT, "a50 " PIN, "a1"}}, .conflicts = 3},
+    {"copied to the source", {{FLAGGED, "", "a1"}, {CURRENT, PIN, "a1"}},
+	.repaired = 2},
+    {"deleted by hand", {{FLAGGED, "a50", "a2"}, {CURRENT, PIN, ""}},
+	.repaired = 2},
+    {"all are pinned and equal", {{CURRENT, PIN, "a1"}, {CURRENT, PIN, "a1"}},
+	.repaired = 3},
+    {"the other targets are removed", {{CURRENT, PIN, "a1"}}, .repaired = 1},
+};
+
 static void
-test_outdated_copy_with_a_conflict_joins_without_versions(void **state)
+test_pins(void **state)
 {
-	const struct plan plan = {.copies.top = CURRENT};
-	struct marker own = RESTORED;
+	const struct pin_row *row;
+	size_t t;
 
 	(void)state;
-	assert_int_equal(plan_join(&plan, &own, NONCE).synced, own.synced);
-	own.nonce = MARKER_NONCE_CONFLICT;
-	assert_int_equal(plan_join(&plan, &own, NONCE).synced, VERSION_NONE);
+	for (row = pin_rows; row < pin_rows + NELEM(pin_rows); row++) {
+		struct diff_baseline baseline = {.targets = targets_below(2)};
+		struct passes p = {
+		    .source = row->source, .baseline = &baseline};
+		const struct diff_name *name;
+
+		plan_pass(&p, row->copies);
+		check_row_int(row->name, p.diff.count, 1);
+		name = p.diff.names;
+		check_row_int(row->name, p.plan.unpinned, row->added);
+		check_row_int(row->name,
+		    stamp_is(&name->raise.stamp, PIN) ? name->raise.targets : 0,
+		    row->added);
+		check_row_int(row->name, name->repair.targets, row->repaired);
+		check_row(row->name, !version_is_pin(&name->repair.stamp));
+		for (t = 0; t < COPIES; t++)
+			check_row_int(row->name, p.plan.findings[t].conflicts,
+			    targets_contain(row->conflicts, t));
+		free_passes(&p);
+	}
 }
 
 /* The second target refuses its repair. */
@@ -170,12 +251,16 @@ test_versions_of_refused_rrsets(void **state)
 	    {"the holders differ",
 		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {CURRENT, "", "a2"}},
 		.written = 0},
-	    {"another new copy differs",
-		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {FILLING, "", "a2"}},
+	    {"a copy that is no holder differs",
+		{{CURRENT, "t50", "a1"}, {FILLING, "", ""},
+		    {CURRENT, "", "a2"}},
 		.written = 0},
-	    {"the same with a full stamp",
-		{{CURRENT, NINE_TYPES, "a1 t1"}, {FILLING, "", "t1"},
-		    {FILLING, "", "a1 t2"}},
+	    {"a pinned copy differs",
+		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {CURRENT, PIN, "a2"}},
+		"a32 *20", 1},
+	    {"a conflict and a full stamp",
+		{{CURRENT, NINE_TYPES, "a1 t1"}, {FILLING, "t20", "t1"},
+		    {CURRENT, NINE_TYPES, "a1"}},
 		.written = 0},
 	};
 	const struct row *row;
@@ -312,8 +397,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_classification),
 	    cmocka_unit_test(test_markers),
-	    cmocka_unit_test(
-		test_outdated_copy_with_a_conflict_joins_without_versions),
+	    cmocka_unit_test(test_pins),
 	    cmocka_unit_test(test_versions_of_refused_rrsets),
 	    cmocka_unit_test(test_results),
 	    cmocka_unit_test(test_conflicts_are_counted),

@@ -71,6 +71,7 @@ static const struct name_row {
 } name_rows[] = {
     {"a conflict", {{CURRENT, "", "a1 t1"}, {CURRENT, "", "a2 t1"}}, 3,
 	.stamp = "a" NEW},
+    {"a pin", {{CURRENT, "", ""}, {CURRENT, PIN, "a1"}}, 3, .stamp = "a" NEW},
     {"a deletion", {{CURRENT, "t50", "a1"}, {CURRENT, "", ""}}, 3,
 	.stamp = "a" NEW " t50"},
     {"the source is ahead", {{CURRENT, "", ""}, {CURRENT, "a200", "a1"}}, 3,

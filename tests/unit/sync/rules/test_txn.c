@@ -344,6 +344,44 @@ test_dry_run_is_ignored_if_queries_are_cached(void **state)
 	    read_with_dry_runs(&current, "+n").action, TXN_REJECTED);
 }
 
+/* The second target has a pin. */
+static void
+test_update_of_a_pinned_name(void **state)
+{
+	static const struct row {
+		const char *name;
+		const struct marker *markers[2];
+		const char *dry_runs;
+		unsigned required;
+		enum txn_action action;
+	} rows[] = {
+	    {"accepted", {&current, &current}, "++", 1, TXN_WRITE},
+	    {"in use there", {&current, &current}, "+y", 1, TXN_CONFLICT},
+	    {"in use on both", {&current, &current}, "yy", 1, TXN_REJECTED},
+	    {"unrelated", {&current, &unrelated}, "+y", 1, TXN_WRITE},
+	    {"all must confirm", {&current, &current}, "++", 2, TXN_CONFLICT},
+	    {"alone", {NULL, &current}, "?+", 1, TXN_CONFLICT},
+	    {"too few anyway", {NULL, &current}, "?+", 2, TXN_STALE},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		const struct txn_view view = {.required = row->required};
+		struct txn_step step;
+
+		begin();
+		read_target(0, row->markers[0], "");
+		read_target(1, row->markers[1], PIN);
+		set_outcomes(x.dry_runs, row->dry_runs);
+		txn_find_holders(&x, 3, 3, &current);
+		step = txn_after_read(&x, &view);
+		check_row_int(row->name, step.action, row->action);
+		check_row(row->name, !targets_contain(step.recipients, 1));
+	}
+	assert_int_equal(read_with_dry_runs(&current, "++").recipients, 3);
+}
+
 /* The guards also fail if a pass writes the marker during a read. */
 static void
 test_rejection_stands_if_the_marker_has_changed(void **state)
@@ -635,6 +673,7 @@ main(void)
 	    cmocka_unit_test(test_step_after_a_read),
 	    cmocka_unit_test(test_rejection_stands_unless_guards_fail),
 	    cmocka_unit_test(test_dry_run_is_ignored_if_queries_are_cached),
+	    cmocka_unit_test(test_update_of_a_pinned_name),
 	    cmocka_unit_test(test_rejection_stands_if_the_marker_has_changed),
 	    cmocka_unit_test(test_step_after_a_write),
 	    cmocka_unit_test(test_types_that_get_the_version),

@@ -95,6 +95,34 @@ test_fill_begins_with_a_nonce(void **state)
 }
 
 static void
+test_first_conflict_is_reported_with_the_markers(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].marker = x.copies[B].marker = unmarked;
+	set_host(B, "", "a1");
+	request_pass();
+	assert_int_equal(x.status[B].conflicts, 1);
+	assert_int_equal(x.nwrites, 3); /* the pin, and both markers */
+}
+
+static void
+test_marker_waits_for_a_pin_whose_guard_has_failed(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker =
+	    (struct marker){.lineage = 7, .purged = FLOOR, .nonce = 1};
+	set_host(B, "", "a1");
+	/* Each attempt is followed by a test of the marker's guard. */
+	x.script = "G.G.";
+	request_pass();
+	assert_int_equal(x.nwrites, 4);
+	assert_true(run_pass());
+	assert_int_equal(x.nwrites, 2); /* the pin, and the marker */
+}
+
+static void
 test_outdated_copy_fills_no_other(void **state)
 {
 	(void)state;
@@ -566,6 +594,9 @@ main(void)
 	    cmocka_unit_test(test_lost_marker_is_logged_once),
 	    cmocka_unit_test(test_lost_marker_is_logged_when_it_is_certain),
 	    cmocka_unit_test(test_fill_begins_with_a_nonce),
+	    cmocka_unit_test(test_first_conflict_is_reported_with_the_markers),
+	    cmocka_unit_test(
+		test_marker_waits_for_a_pin_whose_guard_has_failed),
 	    cmocka_unit_test(test_outdated_copy_fills_no_other),
 	    cmocka_unit_test(test_target_that_refuses_its_nonce_is_left_out),
 	    cmocka_unit_test(test_checkpoint_is_followed_by_a_purge),

@@ -222,8 +222,6 @@ test_conflict_is_not_ended_by_an_omitted_pass(void **state)
 	(void)state;
 	set_up(2, TARGET_NONE);
 	set_host(A, "", "a1");
-	x.copies[A].marker.nonce = MARKER_NONCE_CONFLICT;
-	x.copies[B].marker.nonce = MARKER_NONCE_CONFLICT;
 	request_pass();
 	restart_target(B);
 	assert_true(run_pass());

@@ -275,6 +275,18 @@ test_read_does_not_wait_for_a_target_that_is_down(void **state)
 }
 
 static void
+test_read_waits_for_a_target_without_a_pin(void **state)
+{
+	struct update *update = submit(ADD);
+
+	(void)state;
+	answer_read(A, stamp_of(PIN));
+	run_after(GRACE_US);
+	answer_read(B, no_stamp);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
 test_differing_rejections_end_a_replacement(void **state)
 {
 	const struct outcome no_name = {
@@ -609,6 +621,7 @@ main(void)
 	    TEST(test_retry_does_not_expire_before_its_original),
 	    TEST(test_first_read_outlasts_the_deadline),
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
+	    TEST(test_read_waits_for_a_target_without_a_pin),
 	    TEST(test_read_notes_the_slow_targets),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
 	    TEST(test_refused_version_is_not_remembered),
