@@ -85,6 +85,8 @@ _ddns_muxctl()
 		    words=$(_ddns_muxctl_targets "${socket[@]}")
 		;;
 	genkey)
+		words=--write
+		[[ ${COMP_WORDS[i + 1]} == --write ]] && ((i++))
 		((COMP_CWORD == i + 2)) &&
 		    words='hmac-sha256 hmac-sha384 hmac-sha512 hmac-sha224'
 		;;

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/cmd_genkey.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <strings.h>
 
@@ -31,6 +32,8 @@ find_algorithm(const char *text)
 {
 	size_t i;
 
+	if (text == NULL)
+		return &algorithms[0];
 	for (i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]); i++) {
 		if (strcasecmp(text, algorithms[i].text) == 0)
 			return &algorithms[i];
@@ -52,9 +55,10 @@ cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX])
 	return true;
 }
 
-static bool
-write_key(int fd, const char *name, const struct algorithm *alg)
+bool
+cmd_genkey_write(int fd, const char *name, const char *algorithm)
 {
+	const struct algorithm *alg = find_algorithm(algorithm);
 	struct {
 		uint8_t octets[SECRET_MAX];
 		char base64[BASE64_TEXT_MAX(SECRET_MAX)];
@@ -63,6 +67,7 @@ write_key(int fd, const char *name, const struct algorithm *alg)
 	struct sbuf out;
 	bool is_written;
 
+	assert(alg != NULL);
 	arc4random_buf(secret.octets, alg->size);
 	base64_encode(secret.octets, alg->size, secret.base64);
 	sbuf_init(&out, secret.text, sizeof(secret.text));
@@ -80,18 +85,9 @@ write_key(int fd, const char *name, const struct algorithm *alg)
 }
 
 bool
-cmd_genkey_write(int fd, const char *name)
+cmd_genkey_parse_arguments(
+    const char *name, const char *algorithm, char parsed[NAME_TEXT_MAX])
 {
-	return write_key(fd, name, &algorithms[0]);
-}
-
-bool
-cmd_genkey_print(const char *name, const char *algorithm)
-{
-	const struct algorithm *alg =
-	    algorithm != NULL ? find_algorithm(algorithm) : &algorithms[0];
-	char parsed[NAME_TEXT_MAX];
-
 	if (!cmd_genkey_parse_name(name, parsed)) {
 		fprintf(stderr,
 		    "ddns-muxctl: invalid key name \"%s\": it must be a domain "
@@ -99,15 +95,11 @@ cmd_genkey_print(const char *name, const char *algorithm)
 		    name);
 		return false;
 	}
-	if (alg == NULL) {
+	if (find_algorithm(algorithm) == NULL) {
 		fprintf(stderr,
 		    "ddns-muxctl: unsupported algorithm \"%s\"; use "
 		    "hmac-sha256, hmac-sha384, hmac-sha512 or hmac-sha224\n",
 		    algorithm);
-		return false;
-	}
-	if (!write_key(STDOUT_FILENO, parsed, alg)) {
-		perror("ddns-muxctl: standard output");
 		return false;
 	}
 	return true;

@@ -13,14 +13,12 @@
  * with "-", or would need quoting in a shell or a file name.
  */
 bool cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX]);
-/* Writes a key file with a new hmac-sha256 key to fd. name is a result of
- * cmd_genkey_parse_name(). Returns false and sets errno on failure. */
-bool cmd_genkey_write(int fd, const char *name);
-/*
- * Prints a key file with a new key (ddns-muxctl(8)). A NULL algorithm selects
- * hmac-sha256. Prints an error and returns false if the name or the algorithm
- * is invalid, or the write fails.
- */
-bool cmd_genkey_print(const char *name, const char *algorithm);
+/* Like cmd_genkey_parse_name(), but also checks the algorithm, which may be
+ * NULL. Prints an error and returns false if either is invalid. */
+bool cmd_genkey_parse_arguments(
+    const char *name, const char *algorithm, char parsed[NAME_TEXT_MAX]);
+/* Writes a key file with a new key to fd. The arguments must be valid; a NULL
+ * algorithm selects hmac-sha256. Returns false and sets errno on failure. */
+bool cmd_genkey_write(int fd, const char *name, const char *algorithm);
 
 #endif

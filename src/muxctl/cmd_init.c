@@ -213,6 +213,15 @@ last_created(const struct init *init)
 	return init->created[init->ncreated - 1];
 }
 
+static void
+remove_created(const struct init *init)
+{
+	size_t i;
+
+	for (i = 0; i < init->ncreated; i++)
+		(void)unlink(init->created[i]);
+}
+
 /* Flushes and closes the last file created. errno is set unless is_written. */
 static bool
 finish_file(const struct init *init, int fd, bool is_written)
@@ -225,11 +234,12 @@ finish_file(const struct init *init, int fd, bool is_written)
 }
 
 static bool
-write_key(struct init *init, const char *name)
+write_key(struct init *init, const char *name, const char *algorithm)
 {
 	int fd = create_file(init, name, ".key");
 
-	return fd != -1 && finish_file(init, fd, cmd_genkey_write(fd, name));
+	return fd != -1 &&
+	       finish_file(init, fd, cmd_genkey_write(fd, name, algorithm));
 }
 
 /* Writes Kea's key in the format of genkey, which nsupdate can read. */
@@ -319,12 +329,13 @@ import_client_key(struct init *init)
 static bool
 write_keys(struct init *init)
 {
-	bool is_ok = init->key_file != NULL ? import_client_key(init)
-					    : write_key(init, INIT_CLIENT_KEY);
+	bool is_ok = init->key_file != NULL
+			 ? import_client_key(init)
+			 : write_key(init, INIT_CLIENT_KEY, NULL);
 	size_t i;
 
 	for (i = 0; is_ok && i < init->ntargets; i++)
-		is_ok = write_key(init, init->targets[i].key);
+		is_ok = write_key(init, init->targets[i].key, NULL);
 	return is_ok;
 }
 
@@ -435,7 +446,6 @@ cmd_init_run(const char *file, char *key_file, const struct setup_zones *zones,
 	    .client.leases_only = key_file == NULL,
 	    .zones = zones};
 	bool is_ok;
-	size_t i;
 
 	log_init(LEVEL_ERROR, FORMAT_PLAIN);
 	is_ok = privs_protect_memory() &&
@@ -443,10 +453,22 @@ cmd_init_run(const char *file, char *key_file, const struct setup_zones *zones,
 		check_replaceable(file) && find_group(&init) &&
 		write_keys(&init) && write_draft(&init) && install_draft(&init);
 	if (!is_ok) {
-		for (i = 0; i < init.ncreated; i++)
-			(void)unlink(init.created[i]);
+		remove_created(&init);
 		return EXIT_CTL_ERROR;
 	}
 	print_next_steps(&init);
+	return 0;
+}
+
+int
+cmd_init_add_key(const char *file, const char *name, const char *algorithm)
+{
+	struct init init = {.file = file};
+
+	if (!find_group(&init) || !write_key(&init, name, algorithm)) {
+		remove_created(&init);
+		return EXIT_CTL_ERROR;
+	}
+	printf("Wrote %s\n", last_created(&init));
 	return 0;
 }

@@ -18,5 +18,11 @@
  */
 int cmd_init_run(const char *file, char *key_file,
     const struct setup_zones *zones, char *const *targets, size_t ntargets);
+/*
+ * Runs "ddns-muxctl genkey --write": creates NAME.key in the directory of file,
+ * as init does. name and algorithm have passed cmd_genkey_parse_arguments().
+ * Returns 0, or EXIT_CTL_ERROR after printing an error, as when the key exists.
+ */
+int cmd_init_add_key(const char *file, const char *name, const char *algorithm);
 
 #endif

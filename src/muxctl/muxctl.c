@@ -49,6 +49,7 @@ enum {
 	OPT_VERSION = 1 << 12,
 	OPT_KEY_FILE = 1 << 13,
 	OPT_SECRET_FILE = 1 << 14,
+	OPT_WRITE = 1 << 15,
 	OPT_SYNC = OPT_FROM | OPT_NAME | OPT_DRY_RUN | OPT_YES
 };
 
@@ -340,10 +341,17 @@ run_unmark(const struct invocation *invocation)
 static int
 run_genkey(const struct invocation *invocation)
 {
-	return cmd_genkey_print(
-		   invocation->operands[0], invocation->operands[1])
-		   ? 0
-		   : EXIT_CTL_ERROR;
+	const char *algorithm = invocation->operands[1];
+	char name[NAME_TEXT_MAX];
+
+	if (!cmd_genkey_parse_arguments(
+		invocation->operands[0], algorithm, name))
+		return EXIT_CTL_ERROR;
+	if ((invocation->options & OPT_WRITE) != 0)
+		return cmd_init_add_key(invocation->file, name, algorithm);
+	if (!cmd_genkey_write(STDOUT_FILENO, name, algorithm))
+		return ctl_client_fail("standard output", strerror(errno));
+	return 0;
 }
 
 static int
@@ -436,8 +444,9 @@ static const struct command {
 	"[-f file] export [--zone zone ...]\n"
 	"                   [--secret-file file] program [target | key]",
 	"export powerdns pdns-1", OPT_ZONE | OPT_SECRET_FILE, 1, 2, run_export},
-    {"genkey", "generate a TSIG key", "genkey name [algorithm]", "genkey acme",
-	0, 1, 2, run_genkey},
+    {"genkey", "generate a TSIG key",
+	"[-f file] genkey [--write] name [algorithm]", "genkey --write acme",
+	OPT_WRITE, 1, 2, run_genkey},
 };
 
 #define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
@@ -460,6 +469,7 @@ static const struct {
     {OPT_KEY_FILE, "--key-file file", "init: use the key that Kea already has"},
     {OPT_SECRET_FILE, "--secret-file file",
 	"export kea: put the secret there, as Kea 3.2 requires"},
+    {OPT_WRITE, "--write", "genkey: create name.key beside the configuration"},
     {OPT_HELP, "-h, --help", "print this help, or that of a command"},
     {OPT_VERSION, "-V, --version", "print the version"},
 };
@@ -624,6 +634,8 @@ store_option(struct invocation *invocation, int option)
 	case 'S':
 		invocation->secret_file = optarg;
 		return OPT_SECRET_FILE;
+	case 'W':
+		return OPT_WRITE;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -647,6 +659,7 @@ parse_arguments(int argc, char **argv, struct invocation *invocation)
 	    {"secret-file", required_argument, NULL, 'S'},
 	    {"timeout", required_argument, NULL, 'T'},
 	    {"version", no_argument, NULL, 'V'},
+	    {"write", no_argument, NULL, 'W'},
 	    {"yes", no_argument, NULL, 'y'},
 	    {"zone", required_argument, NULL, 'Z'},
 	    {NULL, 0, NULL, 0},
