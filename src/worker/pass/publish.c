@@ -58,6 +58,10 @@ outdated_text(const struct plan *plan, size_t t)
 	if (plan->is_comparable)
 		return "it is new or was restored, and is being repaired; "
 		       "until then, updates fail if they need it";
+	if (!marker_exists(&plan->known))
+		return "updates fail, because a zone that was never synced "
+		       "needs all name servers; to go on without the others, "
+		       "run \"ddns-muxctl disable\"";
 	return "it is new, was restored, or has lost its bookkeeping records: "
 	       "updates fail until the other name servers are up; to go on "
 	       "without them, run \"ddns-muxctl disable\"";
