@@ -39,12 +39,19 @@ publish_unmarked(
 	 */
 	if (!was_marked && !marker_is_final(&publish->plan->copies.top))
 		return false;
-	TARGETS_FOREACH (t, targets)
-		log_warn("zone %s: target %s: no bookkeeping record at "
-			 "_ddns-mux: copying what it lacks from the other name "
-			 "servers; records that only this server has then "
-			 "become conflicts",
+	TARGETS_FOREACH (t, targets) {
+		/* Do not warn of a target that has joined a running daemon. At
+		 * start-up, it cannot be told from one that has lost its zone.
+		 */
+		bool is_new = was_marked && publish->status[t].verified_s == 0;
+
+		log_line(is_new ? LEVEL_NOTICE : LEVEL_WARNING,
+		    "zone %s: target %s: no bookkeeping record at "
+		    "_ddns-mux: copying what it lacks from the other name "
+		    "servers; records that only this server has then "
+		    "become conflicts",
 		    zone, publish->conf->targets[t].name);
+	}
 	return true;
 }
 

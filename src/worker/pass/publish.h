@@ -18,7 +18,7 @@ struct publish {
 };
 
 /*
- * Warns that these targets have no marker, and says what sync will do
+ * Logs that these targets have no marker, and says what sync will do
  * (doc/design/SYNC.md 2, rule 8). was_marked is true if an earlier pass has
  * seen a final marker in the zone. Returns false, without a message, if it is
  * not yet known whether the zone had a marker.
