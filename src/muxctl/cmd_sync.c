@@ -311,10 +311,7 @@ attempt(struct run *run, bool may_write)
 	if (run->is_json)
 		return print_json(run, is_equal ? ZONE_EQUAL : ZONE_DIFFERENT);
 	if (is_equal) {
-		puts(run->plan.nupdated == 0
-			 ? "; verified: no differences"
-			 : "; verified: only newer updates differ, and "
-			   "ddns-mux copies those");
+		puts("; verified: no differences");
 		return ZONE_EQUAL;
 	}
 	if (!may_write)
@@ -378,14 +375,6 @@ sync_zone(struct session *session, const struct name *zone,
 
 		status = attempt(&fresh, run.ncomparisons < ATTEMPTS);
 		run.plan.start_version = fresh.plan.start_version;
-		/*
-		 * The source gets an update while the operator reads the first
-		 * plan, and our guard fails. No daemon may be running to copy
-		 * that name, so the second comparison leaves nothing out.
-		 * Test: test_update_that_one_target_got_meanwhile_survives.
-		 */
-		if (run.ncomparisons > 0)
-			run.plan.previous = fresh.plan.planned;
 		diff_free(&fresh.diff);
 		/* A failed transfer is reported when the zone is copied. */
 		if (mode == RUN_CHECK)

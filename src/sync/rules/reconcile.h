@@ -10,11 +10,6 @@
 
 #include "sync/rules/diff.h"
 
-/* The versions from lowest to highest. It is empty if both are VERSION_NONE. */
-struct version_range {
-	uint64_t lowest, highest;
-};
-
 /* The plan for one comparison. The caller sets the parameters and zeroes the
  * rest. targets contains source and wrong_markers. */
 struct reconcile {
@@ -24,7 +19,6 @@ struct reconcile {
 	bool is_synced; /* the zone has markers and stamps */
 	const struct name_hash *only_name; /* NULL: the whole zone */
 	uint64_t start_version; /* higher ones are newer than the command */
-	struct version_range previous; /* "planned" of the last comparison */
 
 	/* Results. */
 	struct marker marker; /* the correct one; zeroed if there is none */
@@ -32,8 +26,6 @@ struct reconcile {
 	size_t nnames; /* names that differ, or have invalid metadata */
 	size_t nlost[CONF_TARGETS_MAX]; /* names that each target loses */
 	size_t nreverted; /* RRsets with a higher version than the source's */
-	size_t nupdated; /* names that differ only by newer updates */
-	struct version_range planned; /* contains all new versions */
 };
 
 /* Whether a plan deletes so much that its source may be the wrong one. */

@@ -66,7 +66,6 @@ static const struct name_row {
 	bool is_uncounted, is_skipped;
 
 	const struct name *only_name;
-	struct version_range previous;
 	bool is_plain, is_busy;
 } name_rows[] = {
     {"a conflict", {{CURRENT, "", "a1 t1"}, {CURRENT, "", "a2 t1"}}, 3,
@@ -80,14 +79,6 @@ static const struct name_row {
 	3, "a" NEW " t" NEW, .nreverted = 2},
     {"updated during the command", {{CURRENT, "a200", "a1"}, {CURRENT, "", ""}},
 	.is_skipped = true},
-    {"a lease before the verification",
-	{{CURRENT, "", ""}, {CURRENT, "a200", "a1"}}, .previous = {300, 400},
-	.is_uncounted = true, .is_skipped = true},
-    {"an ignored write", {{CURRENT, "", ""}, {CURRENT, "a300", "a1"}}, 3,
-	"a" NEW, .previous = {300, 400}},
-    {"a lease beside a conflict",
-	{{CURRENT, "", ""}, {CURRENT, "a200", "a1 t1"}}, 3, "a" NEW " t" NEW,
-	.previous = {300, 400}},
     {"a version from the future",
 	{{CURRENT, "a" AHEAD, "a1"}, {CURRENT, "", ""}}, 3, "a" AFTER_AHEAD,
 	.nreverted = 1},
@@ -156,7 +147,6 @@ test_names_are_reconciled(void **state)
 	for (row = name_rows; row < name_rows + NELEM(name_rows); row++) {
 		struct reconcile plan = {.source = SOURCE,
 		    .is_synced = !row->is_plain,
-		    .previous = row->previous,
 		    .start_version = START};
 		struct name_hash hash;
 		struct diff diff = {.zone = &sync_zone};
