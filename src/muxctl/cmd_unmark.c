@@ -17,8 +17,6 @@
 struct run {
 	struct session *session;
 	char zone[NAME_TEXT_MAX];
-	target_set disabled; /* of the zone's targets; they are not read */
-	bool has_marker; /* on some target that was read */
 	struct unmark_record *records;
 	size_t count, capacity;
 	size_t counts[CONF_TARGETS_MAX]; /* of the records, by target */
@@ -56,7 +54,6 @@ collect(struct session *session, size_t target, const struct record *record,
 	}
 	run->records[run->count++] = found;
 	run->counts[target]++;
-	run->has_marker |= found.step == UNMARK_MARKERS;
 }
 
 /* Sends the session's update. Fails the target unless it is accepted. */
@@ -141,29 +138,6 @@ delete_records(const struct run *run)
 	return true;
 }
 
-/*
- * Reports the disabled targets, and returns whether the zone may be unmarked
- * without them. A site backs out while its second server is still a secondary,
- * which refuses updates. Such a zone has no marker yet.
- * Test: test_disabled_secondary_causes_no_alarm.
- */
-static bool
-check_disabled(const struct run *run)
-{
-	size_t t;
-
-	TARGETS_FOREACH (t, run->disabled) {
-		if (run->has_marker)
-			differences_warn(run->session, t,
-			    "disabled; enable it, or remove it from targets if "
-			    "it is lost or is a secondary");
-		else
-			printf("%s %s: disabled, and skipped\n",
-			    run->session->conf->targets[t].name, run->zone);
-	}
-	return targets_is_empty(run->disabled) || !run->has_marker;
-}
-
 static enum cmd_unmark_status
 find_and_delete(struct run *run, bool is_confirmed)
 {
@@ -174,12 +148,11 @@ find_and_delete(struct run *run, bool is_confirmed)
 
 	session_read_zone(session, &receiver);
 	/*
-	 * A target is down or disabled, and has missed updates. If it alone
-	 * kept its marker, a daemon would later take it for the only current
-	 * copy.
+	 * Require all targets. Suppose that one is down, and alone keeps its
+	 * marker. A daemon would later take it for the only current copy.
 	 * Test: test_nothing_is_deleted_while_a_target_is_unusable.
 	 */
-	if (session->targets != targets || !check_disabled(run))
+	if (session->targets != targets)
 		return UNMARK_FAILED;
 	TARGETS_FOREACH (t, targets)
 		printf("%s %s: bookkeeping records to delete: %zu\n",
@@ -196,19 +169,16 @@ find_and_delete(struct run *run, bool is_confirmed)
 }
 
 static int
-unmark_zone(struct session *session, const struct name *zone,
-    target_set disabled, bool is_confirmed)
+unmark_zone(struct session *session, const struct name *zone, bool is_confirmed)
 {
-	target_set all = route_targets(session->conf, zone);
-	target_set targets = targets_without(all, disabled);
-	struct run run = {.session = session, .disabled = all & disabled};
+	target_set targets = route_targets(session->conf, zone);
+	struct run run = {.session = session};
 	enum cmd_unmark_status status;
 	size_t t;
 
 	name_text(zone, run.zone);
 	if (targets_is_empty(targets))
-		return ctl_client_fail(
-		    run.zone, "no enabled target for this zone");
+		return ctl_client_fail(run.zone, "no target for this zone");
 	session_begin(session, zone, targets);
 	status = find_and_delete(&run, is_confirmed);
 	TARGETS_FOREACH (t, targets)
@@ -224,14 +194,12 @@ static int
 unmark_zones(
     struct session *session, const struct zone_set *zones, bool is_confirmed)
 {
-	bool is_stale;
-	target_set disabled = disabled_load(session->conf, &is_stale);
 	int worst = UNMARK_DONE;
 	size_t i;
 
 	for (i = 0; i < zones->count; i++) {
-		int status = unmark_zone(
-		    session, &zones->names[i], disabled, is_confirmed);
+		int status =
+		    unmark_zone(session, &zones->names[i], is_confirmed);
 
 		worst = status > worst ? status : worst;
 	}

@@ -17,7 +17,6 @@
 #include "lib/os/detach.h"
 #include "lib/os/privs.h"
 #include "muxctl/cmd_compare.h"
-#include "muxctl/cmd_disable.h"
 #include "muxctl/cmd_export.h"
 #include "muxctl/cmd_genkey.h"
 #include "muxctl/cmd_init.h"
@@ -169,16 +168,6 @@ send_request(const struct invocation *invocation, const char *socket)
 	return ctl_client_run(socket, request);
 }
 
-static int
-send_to_configured_socket(
-    const struct invocation *invocation, const struct conf *conf)
-{
-	if (conf->control_socket[0] == '\0')
-		return ctl_client_fail(
-		    invocation->file, "control_socket is turned off");
-	return send_request(invocation, conf->control_socket);
-}
-
 /* Reads the configuration only for -f, since not every user may read it. */
 static int
 run_request(const struct invocation *invocation)
@@ -191,38 +180,11 @@ run_request(const struct invocation *invocation)
 	conf = load_conf(invocation);
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
-	status = send_to_configured_socket(invocation, conf);
-	conf_free(conf);
-	return status;
-}
-
-/* Handles both "disable" and "enable". */
-static int
-run_disable(const struct invocation *invocation)
-{
-	bool has_socket = (invocation->options & OPT_SOCKET) != 0;
-	bool has_file = (invocation->options & OPT_FILE) != 0;
-	struct conf *conf;
-	int status;
-
-	if (has_socket ||
-	    (!has_file && !ctl_client_is_stopped(invocation->socket)))
-		return run_request(invocation);
-	conf = load_conf(invocation);
-	if (conf == NULL)
-		return EXIT_CTL_ERROR;
-	/*
-	 * A site starts ddns-mux while its second server is still a secondary.
-	 * Unless that server is disabled before the start, the daemon tries to
-	 * update it, and warns of the refusal.
-	 * Test: test_bind_site_keeps_working.
-	 */
-	if (conf->control_socket[0] != '\0' &&
-	    ctl_client_is_stopped(conf->control_socket))
-		status = cmd_disable_store(conf, invocation->operands[0],
-		    strcmp(invocation->command, "disable") == 0);
+	if (conf->control_socket[0] == '\0')
+		status = ctl_client_fail(
+		    invocation->file, "control_socket is turned off");
 	else
-		status = send_to_configured_socket(invocation, conf);
+		status = send_request(invocation, conf->control_socket);
 	conf_free(conf);
 	return status;
 }
@@ -401,10 +363,10 @@ static const struct command {
 	OPT_JSON, 0, 2, run_probe},
     {"disable", "stop forwarding to a target",
 	"[-f file | -s socket] disable target", "disable pdns-2", OPT_SOCKET, 1,
-	1, run_disable},
+	1, run_request},
     {"enable", "resume forwarding to a target",
 	"[-f file | -s socket] enable target", "enable pdns-2", OPT_SOCKET, 1,
-	1, run_disable},
+	1, run_request},
     {"log-level", "set the log level: error, warning, notice, info, debug",
 	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
 	1, 1, run_request},

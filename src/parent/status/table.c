@@ -267,27 +267,15 @@ target_reason(const struct supervisor *supervisor, size_t target,
 	const struct generation *generation = supervisor->current;
 	const struct health *health = &supervisor->health;
 	const char *reason = health_reason(&health->targets[target], text);
-	size_t nenabled = generation->conf->ntargets -
-			  targets_count(generation->live_settings.disabled);
 	bool is_unsynced = false;
 	size_t i;
 
-	/*
-	 * A site runs with its secondary disabled, and someone follows this
-	 * advice. A zone that was never synced then takes no updates, because
-	 * that server cannot be read (doc/design/SYNC.md 2, rule 2).
-	 * Test: test_secondary_is_not_enabled_by_mistake.
-	 */
+	/* Advise the probe first: a target that cannot be read stops all
+	 * updates of a zone that was never synced (doc/design/SYNC.md 2, rule
+	 * 2). */
 	if (health->targets[target].state == TARGET_DISABLED)
 		return "disabled; when it passes \"ddns-muxctl probe\", run "
 		       "\"ddns-muxctl enable\"";
-	/*
-	 * A site runs for days with its secondary disabled. The primary has no
-	 * server to be compared with, which is no fault of the primary.
-	 * Test: test_bind_site_keeps_working.
-	 */
-	if (nenabled == 1)
-		return reason;
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 

@@ -194,7 +194,7 @@ is_left_to_sync(const struct update *update, enum counter anomaly)
 	/*
 	 * A pass writes B's first marker between the read and the write of a
 	 * lease. A applies the lease, and our own guard fails on B. A correct
-	 * adoption would end with a warning.
+	 * first start would cause a warning.
 	 * Test: test_guard_that_fails_on_one_server_is_no_warning.
 	 */
 	if (anomaly == STAT_RCODE_MISMATCH)

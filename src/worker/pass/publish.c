@@ -261,12 +261,7 @@ explain_edit_right(const struct plan *plan)
 		if (plan->findings[t].conflicts > 0)
 			return "until all conflicts are resolved";
 	}
-	/*
-	 * A site starts ddns-mux with its secondary disabled. The operator has
-	 * chosen that, so the log must not warn of the missing comparison.
-	 * Test: test_bind_site_keeps_working.
-	 */
-	return targets_contain_all(plan->read, plan->enabled)
+	return plan_is_complete(plan)
 		   ? NULL
 		   : "until all name servers have been compared";
 }

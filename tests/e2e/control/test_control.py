@@ -284,24 +284,6 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     assert states() == ["OK", "up", "up"]
 
 
-def test_only_a_stopped_daemon_has_its_state_dir_changed(controlled, tmp_path):
-    daemon, *_ = controlled(state_dir=str(tmp_path))
-
-    def succeeds(*words):
-        return subprocess.run([mux.CTL, "-f", daemon.file, *words],
-                              check=False).returncode == 0
-    assert succeeds("disable", "one")
-    daemon.wait_log("target one: disabled")
-    os.unlink(daemon.socket)
-    assert not succeeds("disable", "two")
-    daemon.stop()
-    assert not succeeds("disable", "three")
-    assert succeeds("disable", "two")
-    assert (tmp_path / "disabled").read_text() == "one\ntwo\n"
-    assert succeeds("enable", "one")
-    assert (tmp_path / "disabled").read_text() == "two\n"
-
-
 def test_wait_blocks_until_targets_are_in_sync(start, targets):
     """Responses received before the wait command do not satisfy it."""
     one, = targets("one")

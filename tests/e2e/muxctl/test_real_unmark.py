@@ -7,10 +7,9 @@ import pytest
 
 import mux
 from muxctl.test_compare import muxctl
-from replication import PAIRS, replicating_pair
 from servers import FORWARD, REVERSE4
-from sync_rig import (DAY_S, DNSSEC_TYPES, KEY, KINDS, STATIC, claim, data,
-                      eventually, lookup, marker, reconfigure, renew,
+from sync_rig import (DAY_S, DNSSEC_TYPES, KINDS, STATIC, claim, data,
+                      lookup, marker, reconfigure, renew,
                       restrict_types, stamp, stamp_owner, values, version)
 from sync_rig import fixture_rig  # noqa: F401
 
@@ -103,35 +102,16 @@ def test_nothing_is_deleted_while_a_target_is_unusable(rig):
         restrict_types(two, "A", stamps=False)
         assert "policy" in muxctl(file, "unmark", "--yes", status=2).stderr
     reconfigure(two)
-    muxctl(file, "disable", "t1")
-    with rig.unchanged(everything):
-        assert "enable it" in muxctl(file, "unmark", "--yes", status=2).stderr
-    muxctl(file, "enable", "t1")
+    (rig.directory / "disabled").write_text("t1\n")
     muxctl(file, "unmark", "--yes")
     assert not is_marked(one) and not is_marked(two)
-
-
-@pytest.mark.parametrize("kind", KINDS)
-def test_disabled_secondary_causes_no_alarm(rig, kind):
-    """A zone has no marker until all its targets have been enabled."""
-    classes = PAIRS[kind].get("tuned", PAIRS[kind]["secondary"])
-    with replicating_pair(classes, rig.directory / kind, KEY) as pair:
-        primary, secondary = pair
-        primary.edit(f"add {stamp('laptop', 0).strip()}")
-        eventually(lambda: is_marked(secondary), True)
-        file = configure(rig.directory, pair)
-        muxctl(file, "disable", "t1")
-        assert muxctl(file, "unmark", "--yes").stderr == ""
-        eventually(lambda: is_marked(secondary), False)
 
 
 def test_lost_target_is_left_out_as_advised(rig):
     remaining, lost = rig.add("knot", MARKED), rig.add("knot", MARKED)
     file = configure(rig.directory, rig.servers)
-    muxctl(file, "disable", "t1")
     with lost.stopped():
-        done = muxctl(file, "unmark", "--yes", status=2)
-        assert "remove it from targets" in done.stderr
+        muxctl(file, "unmark", "--yes", status=2)
         muxctl(configure(rig.directory, [remaining]), "unmark", "--yes")
     assert not is_marked(remaining)
 
