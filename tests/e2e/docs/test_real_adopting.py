@@ -11,7 +11,8 @@ import pytest
 
 import guide
 import lived_in
-from guide_site import MUX_CONF, ZONES, Leases, compare, follows
+from guide_site import (MUX_CONF, ZONES, Leases, compare, follows,
+                        one_more_target, steps_to_add)
 from guide_site import fixture_empty_site  # noqa: F401
 from hosts import LIMIT
 from lived_in import (DRIFTED, KEYS, NEW, NS1, NS2, NS3, SECONDARY, SECRETS,
@@ -31,12 +32,13 @@ BIND_CONF, KNOT_CONF = "/etc/bind/named.conf.local", "/etc/knot/knot.conf"
 # A command is a prompt of the guide, once for each host on which it is typed.
 # The guide of 0.5.0 had 25 for BIND.
 COMMANDS_MAX = 14
+NS2_KEY, NS2_ENTRY, NS2_EXPORT, NS2_RELOAD = steps_to_add("ns2")
 
 
 def follows_also(*numbers):
     """Like follows(), for the steps that all sites take, and these."""
     return follows(*(f"ADOPTING {number}"
-                     for number in ("1", "2", "4", "5.7", *numbers)))
+                     for number in ("1", "2", "4", *numbers)))
 
 
 def merged(old, part):
@@ -45,6 +47,8 @@ def merged(old, part):
         timeout, servers = part.splitlines()
         assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
+    if part.startswith("{ name"):
+        return one_more_target(old, part)
     if part.startswith("types"):
         old = re.sub(r"(?s)\b(types|names) = .*?;", "", old)
         return old.replace("sources =", part + "sources =")
@@ -70,6 +74,11 @@ def assert_no_alarm(site):
     lines = site.printed.splitlines() + kea.log("ddns-mux").lines
     alarms = "\n".join(filter(ALARM.search, lines))
     assert not alarms, alarms
+
+
+def assert_conflict(site):
+    wait = NS2_RELOAD.commands[-1]
+    assert "a conflict needs" in site.kea.shell(wait.script).stdout
 
 
 class Adoption:
@@ -120,6 +129,7 @@ class Adoption:
         other changes of the file."""
         export, part, reload = (guide.renamed(block, ns1="ns2") for block
                                 in guide.section(f"ADOPTING {number}"))
+        self.list_ns2()
         self.do(export)
         self.do(part._replace(text=re.sub(
             r"\w+ (dhcp|web)\b.*?;|, web, wpad, dhcp", "", part.text)))
@@ -131,6 +141,7 @@ class Adoption:
             "3.2", lambda: self.do(*guide.section("ADOPTING 5.2")))
 
     def promote_knot(self):
+        self.wait_for_leases(NS2)  # and for the last direct change
         self.repeat_for_ns2("3.3", lambda: self.site.edit(
             KNOT_CONF, lambda old: old.replace(
                 lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2"))
@@ -153,20 +164,20 @@ class Adoption:
         self.check_switched()
 
     def check_switched(self):
-        """The only complaint of the status is that ns2 is disabled."""
-        kea = self.site.kea
+        """The state is OK with one server."""
         self.site.wait_log("... update ... key=dhcp. ...")
-        wait_until(lambda: "checking" not in kea.shell("ddns-muxctl").stdout,
-                   LIMIT, "the first pass has ended")
-        status = kea.shell("ddns-muxctl").stdout
-        assert re.findall(r"ns\d(?:, zone \S+)?: \w+", status) == [
-            "ns2: disabled"], status
+        eventually(lambda: self.site.kea.shell("ddns-muxctl").returncode, 0)
         assert_no_alarm(self.site)
 
-    def enable(self):
-        """Takes the last step, while ns2 lacks leases and a direct change."""
-        self.write_directly("promoted")
-        self.follow("5.7")
+    def list_ns2(self):
+        """Takes step 1 of MAINTENANCE 1.2."""
+        self.do(NS2_KEY)
+        self.do(NS2_ENTRY)
+
+    def add_ns2(self):
+        """Takes step 3 of MAINTENANCE 1.2, while ns2 lacks leases."""
+        self.wait_for_leases(NS3)
+        self.do(NS2_RELOAD)
         self.check_adopted()
         assert_no_alarm(self.site)
 
@@ -260,9 +271,11 @@ def test_powerdns_site_keeps_working(empty_site):
     lived_in.populate(site, "pdns", SECONDARY, lived_in.sign_powerdns)
     with adopting(site) as adoption:
         adoption.switch("3.1")
+        adoption.list_ns2()
+        adoption.wait_for_leases(NS2)  # and for the last direct change
         adoption.follow("5.1", "5.4")
         name, _ = adoption.leases.lease(adoption.leases.sent)
-        adoption.enable()
+        adoption.add_ns2()
         assert_validates(site, name)
         adoption.follow("6.1")
         permissions, secondary = guide.section("ADOPTING 6.2")
@@ -285,7 +298,7 @@ def test_bind_site_keeps_working(empty_site):
         adoption.wait_for_leases(NS2)
         adoption.check_switched()
         adoption.promote_bind()
-        adoption.enable()
+        adoption.add_ns2()
         assert adoption.commands <= COMMANDS_MAX
         adoption.follow("6.1")
         adoption.undo_edits(BIND_CONF, "rndc reconfig")
@@ -300,7 +313,7 @@ def test_knot_site_keeps_working(empty_site):
     with comparing_rights_of_kea(site), adopting(site) as adoption:
         adoption.switch("3.3")
         adoption.promote_knot()
-        adoption.enable()
+        adoption.add_ns2()
         assert adoption.commands <= COMMANDS_MAX
     with Leases(site, LEASE_INTERVAL_S, LEASES_IN_FLIGHT) as adoption.leases:
         adoption.follow("6.1")
@@ -322,7 +335,7 @@ def test_signed_zone_validates_on_a_promoted_knot(empty_site):
         adoption.follow("5.5")
         lived_in.sign_knot(site.host("ns2"), manual="on")
         name, _ = adoption.leases.lease(adoption.leases.sent)
-        adoption.enable()
+        adoption.add_ns2()
     assert_validates(site, name)
 
 
@@ -334,7 +347,7 @@ def add_lua_rule(site, after="function updatepolicy(input)\n"):
     site.host("ns1").restart("pdns")
 
 
-@follows_also("3.1", "5.1")
+@follows_also("3.1")
 def test_new_server_is_filled(empty_site):
     site = empty_site
     lived_in.populate(site, "pdns", NEW, lived_in.add_lua_policy)
@@ -342,11 +355,12 @@ def test_new_server_is_filled(empty_site):
         with adoption.leases.paused():
             add_lua_rule(site, lived_in.LUA_ZONE_CHECK)
         adoption.switch("3.1")
-        adoption.follow("5.1")
-        adoption.enable()
+        adoption.list_ns2()
+        adoption.do(NS2_EXPORT)
+        adoption.add_ns2()
 
 
-@follows_also("3.2", "5.6")
+@follows_also("3.2")
 def test_drifted_servers_are_merged(empty_site):
     site = empty_site
     lived_in.populate(site, "bind", DRIFTED)
@@ -354,8 +368,12 @@ def test_drifted_servers_are_merged(empty_site):
     with comparing_rights_of_kea(site, {"PTR"}), adopting(site) as adoption:
         adoption.switch("3.2")
         adoption.repeat_for_ns2("3.2")
-        adoption.follow("5.6")
-        adoption.enable()
+        site.kea.run(NS2_RELOAD.commands[0].script)
+        assert_conflict(site)
+        sync = "ddns-muxctl sync example.org --yes --from"
+        site.kea.run(f"{sync} ns2 --name plotter.example.org && {sync} ns1")
+        site.kea.run(NS2_RELOAD.commands[1].script)
+        adoption.check_adopted()
     assert "plotter.example.org." in owners(site, NS2)
     assert "retired.example.org." not in owners(site, NS2)
 
@@ -382,7 +400,7 @@ def follow(site, *numbers):
 
 
 def test_secondary_is_behind_because_the_serial_does_not_rise(empty_site):
-    """The leases that ns2 has missed change again during the adoption."""
+    """ns2 is like an old dump without bookkeeping records."""
     site = empty_site
     returning = dict(name="host-101.example.org.", address="192.0.2.101")
     ended = dict(name="host-102.example.org.", address="192.0.2.102")
@@ -395,44 +413,32 @@ def test_secondary_is_behind_because_the_serial_does_not_rise(empty_site):
         assert site.lease(**lease) == "ADD_SUCCEEDED"
     follow(site, "2", "3.1", "4")
     assert site.lease(**returning) == "ADD_SUCCEEDED"
+    follow_blocks(site, (NS2_KEY, NS2_ENTRY))
     follow(site, "5.1")
     assert site.lease("remove", **leaving) == "REMOVE_SUCCEEDED"
     assert records(site, NS2) == stale
     wanted = {record for record in records(site, NS1)
               if "_ddns-mux" not in record[0]}
-    follow(site, "5.7")
+    site.kea.run(NS2_RELOAD.commands[0].script)
+    assert_conflict(site)
+    for zone in ZONES:
+        site.kea.run(f"ddns-muxctl sync {zone} --from ns1 --yes")
+    compare(site)
     for address in NS1, NS2:
         assert wanted <= records(site, address)
         assert not {ended["name"], leaving["name"]} & owners(site, address)
-    assert_no_alarm(site)
 
 
-def test_direct_change_during_the_last_step_is_kept(empty_site):
-    site = empty_site
-    lived_in.populate(site, "pdns", SECONDARY)
-    follow(site, "2", "3.1", "4", "5.1")
-    block, = guide.section("ADOPTING 5.7")
-    chain, wait = (command.script for command in block.commands)
-    _, sync, enable = chain.split("&&")
-    site.kea.run(sync)
-    assert lived_in.update(site, "web", "add late.example.org 60 TXT direct")
-    assert "a conflict needs" in site.kea.shell(f"{enable} && {wait}").stdout
-    site.kea.run(f"{sync} && {wait}")
-    assert "late.example.org." in owners(site, NS1) & owners(site, NS2)
-
-
-def test_secondary_is_not_enabled_by_mistake(empty_site):
-    """Neither the advice of the status nor the last step enables it."""
+def test_secondary_is_not_added_by_mistake(empty_site):
+    """Step 2 is skipped. Even a reload without the probe stops no update."""
     site = empty_site
     lived_in.populate(site, "bind", SECONDARY)
     follow(site, "2", "3.2", "4")
-    status = " ".join(site.kea.shell("ddns-muxctl").stdout.split())
-    advised = " && ".join(f"{command} ns2" for command in re.findall(
-        r'"(ddns-muxctl \w+)"', re.search(r'disabled;.*?enable"', status)[0]))
-    block, = guide.section("ADOPTING 5.7")
-    for script in advised, block.commands[0].script:
-        assert site.kea.shell(script).returncode != 0
-        assert site.lease() == "ADD_SUCCEEDED"
+    follow_blocks(site, (NS2_KEY, NS2_ENTRY))
+    assert site.kea.shell(NS2_RELOAD.commands[0].script).returncode != 0
+    site.check_status("OK")
+    site.kea.run("ddns-muxctl reload")
+    assert site.lease() == "ADD_SUCCEEDED"
     assert "rejects our key" in site.kea.shell("ddns-muxctl lookup www").stdout
 
 
@@ -512,7 +518,7 @@ KEY_REMOVALS = {
 
 @pytest.mark.parametrize("program, number", zip(KEY_REMOVALS,
                                                 ("3.1", "3.2", "3.3")))
-@follows("MAINTENANCE 3.5", state="degraded")  # ns2 is disabled
+@follows("MAINTENANCE 3.5")
 def test_old_key_of_kea_is_removed_from_the_server(empty_site, program, number):
     site = empty_site
     blocks = dict(zip(KEY_REMOVALS,

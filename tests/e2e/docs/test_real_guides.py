@@ -14,8 +14,8 @@ import pytest
 import guide
 from docs import test_real_adopting, test_real_faq, test_real_operations
 from guide_site import (ADDRESSES, BASE, D2, D2_CONF, EXISTING_DHCP, FOLLOWED,
-                        MUX_CONF, Leases, compare, follows, holds,
-                        merged_into_kea, one_more_target, one_site, quick_start,
+                        MUX_CONF, Leases, add_server, compare, follows, holds,
+                        merged_into_kea, one_site, quick_start,
                         set_up, with_long_timeouts, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
@@ -338,7 +338,7 @@ def with_entry(old, part):
 def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
-    site.follow("SERVERS 2.1", one_more_target)
+    add_server(site, "bind", guide.section("SERVERS 2.1"))
     add_and_remove(site, bind)
     compare(site)
     freeze, thaw = site.take(guide.section("SERVERS 2.2")[0]).commands
@@ -358,7 +358,7 @@ def test_bind_guide_works(site):
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
-    site.follow("SERVERS 3.1", one_more_target)
+    add_server(site, "knot", guide.section("SERVERS 3.1"))
     compare(site)
     add_and_remove(site, knot)
     site.follow("MAINTENANCE 3.4", with_entry)

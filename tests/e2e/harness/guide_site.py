@@ -547,6 +547,21 @@ def one_more_target(old, part):
     return old[:-len(end)] + ",\n" + part.rstrip() + end
 
 
+def steps_to_add(name):
+    """Returns the blocks of MAINTENANCE 1.2 for a server: its key, its entry,
+    the export for PowerDNS, and the reload."""
+    names = {"pdns-3": name, ADDRESSES["pdns-3"]: ADDRESSES[name]}
+    return [guide.renamed(block, **names)
+            for block in guide.section("MAINTENANCE 1.2")]
+
+
+def add_server(site, name, blocks):
+    """Follows MAINTENANCE 1.2, with these blocks as its step 2."""
+    key, entry, _, reload = steps_to_add(name)
+    for block in key, entry, *blocks, reload:
+        site.do(block, one_more_target)
+
+
 def compare(site):
     """All targets are in sync, and an independent comparison agrees."""
     site.kea.run("ddns-muxctl wait --timeout 50 && ddns-muxctl compare")
