@@ -128,8 +128,8 @@ enum cause_flag {
 	    "update failed (too few name servers that are up have the " \
 	    "latest change of this name); run \"ddns-muxctl probe\"") \
 	X(SYNC_UNMARKED, "sync_unmarked", UPDATE_ERRORS, 0, \
-	    "update failed (a zone that was never synced needs all name " \
-	    "servers); repair or disable the one that fails " \
+	    "update failed (a zone without bookkeeping records needs all " \
+	    "name servers); repair or disable the one that fails " \
 	    "\"ddns-muxctl probe\"") \
 	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, 0, \
 	    "update failed (the name was modified concurrently during " \

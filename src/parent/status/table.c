@@ -270,9 +270,8 @@ target_reason(const struct supervisor *supervisor, size_t target,
 	bool is_unsynced = false;
 	size_t i;
 
-	/* Advise the probe first: a target that cannot be read stops all
-	 * updates of a zone that was never synced (doc/design/SYNC.md 2, rule
-	 * 2). */
+	/* Advise the probe first, because a target that cannot be read stops
+	 * all updates of a zone without a marker. */
 	if (health->targets[target].state == TARGET_DISABLED)
 		return "disabled; when it passes \"ddns-muxctl probe\", run "
 		       "\"ddns-muxctl enable\"";

@@ -40,9 +40,8 @@ publish_unmarked(
 	if (!was_marked && !marker_is_final(&publish->plan->copies.top))
 		return false;
 	TARGETS_FOREACH (t, targets) {
-		/* Do not warn of a target that has joined a running daemon. At
-		 * start-up, it cannot be told from one that has lost its zone.
-		 */
+		/* Do not warn of a target that a reload has added. At start-up,
+		 * it looks like one that has lost its zone. */
 		bool is_new = was_marked && publish->status[t].verified_s == 0;
 
 		log_line(is_new ? LEVEL_NOTICE : LEVEL_WARNING,
@@ -66,9 +65,9 @@ outdated_text(const struct plan *plan, size_t t)
 		return "it is new or was restored, and is being repaired; "
 		       "until then, updates fail if they need it";
 	if (!marker_exists(&plan->known))
-		return "updates fail, because a zone that was never synced "
-		       "needs all name servers; to go on without the others, "
-		       "run \"ddns-muxctl disable\"";
+		return "updates fail, because a zone without bookkeeping "
+		       "records needs all name servers; to go on without the "
+		       "others, run \"ddns-muxctl disable\"";
 	return "it is new, was restored, or has lost its bookkeeping records: "
 	       "updates fail until the other name servers are up; to go on "
 	       "without them, run \"ddns-muxctl disable\"";

@@ -203,11 +203,13 @@ def test_reinstalled_host_takes_no_update_alone(rig, fault):
 def test_zone_that_was_never_synced_needs_all_enabled_servers(rig):
     up, down = rig.add("pdns"), rig.add("bind")
     daemon = boot(rig, {down: "refused"})
-    daemon.wait_reason(up, 'run "ddns-muxctl disable"')
+    daemon.wait_reason(up, "needs all name servers")
     assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
     daemon.ctl("disable", down.name)
     eventually(lambda: daemon.send("yxdomain www"), "NOERROR")
     daemon.update(*claim("laptop", "one"))
+    daemon.run_pass()
+    assert "ddns-mux1" not in str(up.axfr()), "a marker without all servers"
     daemon.links[down].is_cut = False
     daemon.ctl("enable", down.name)
     rig.verify(daemon)

@@ -9,17 +9,14 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import mux
-from muxctl.test_compare import muxctl
 from servers import FORWARD
-from sync_rig import (KINDS, STATIC, claim, data, eventually, lookup, release,
-                      renew, values)
+from sync_rig import (KINDS, STATIC, Daemon, claim, data, eventually, release,
+                      renew)
 from sync_rig import fixture_rig  # noqa: F401
 
 LEASE_INTERVAL_S = 0.1
 PLOTTER = "plotter 3600 A 192.0.2.8\n"
-each_kind = pytest.mark.parametrize("kind", [
-    pytest.param(kind, marks=() if kind == "pdns" else pytest.mark.slow)
-    for kind in KINDS])
+each_kind = pytest.mark.parametrize("kind", KINDS)
 
 
 def start_alone(rig, kind, **settings):
@@ -137,25 +134,31 @@ def test_missed_edit_is_the_only_conflict(rig, kind):
     rig.verify(daemon)
 
 
-@pytest.mark.parametrize("is_down", [True, False])
-def test_zone_that_was_never_synced_needs_all_servers(rig, is_down):
-    """Follows the advice of the message, and of doc/FAQ.md."""
-    message = "never synced needs all name servers"
-    first, second = rig.add("bind"), add_without_zone(rig, "bind")
-    if is_down:
-        second.stop()
-    daemon = rig.daemon(sync_edits_from=first.name)
-    daemon.wait_reason(first, message)
-    assert daemon.send(*claim("pc", "pc")) == "SERVFAIL"
+@pytest.mark.parametrize("fault", ["refused", "silent", "no zone"])
+def test_zone_that_was_never_synced_needs_all_servers(rig, fault):
+    """Follows the advice of the message, and of doc/FAQ.md. A client then gets
+    a name that the other server has."""
+    message = "without bookkeeping records needs all name servers"
+    first = rig.add("bind")
+    second = (add_without_zone(rig, "bind") if fault == "no zone"
+              else rig.add("bind", STATIC + PLOTTER))
+    daemon = Daemon(rig, sync_edits_from=first.name)
+    if fault != "no zone":
+        daemon.links[second].cut(fault)
+    rig.stack.enter_context(daemon)
+    assert daemon.send(*claim("plotter", "pc")) == "SERVFAIL"
     daemon.wait_log(f"update failed .*{message}.*disable")
-    muxctl(daemon.file, "probe", first.name, FORWARD)
-    muxctl(daemon.file, "probe", second.name, FORWARD, status=1)
+    daemon.wait_reason(first, message)
+    daemon.command("probe", first.name, FORWARD)
+    daemon.command("probe", second.name, FORWARD, status=1)
     daemon.ctl("disable", second.name)
     eventually(lambda: daemon.send("nxdomain pc"), "NOERROR")
     daemon.update(*claim("pc", "pc"))
-    daemon.run_pass()
-    assert not values(lookup(first.port, "_ddns-mux", "TXT"))
     rig.servers.remove(second)
     daemon.reload()
+    daemon.update(*claim("plotter", "pc"))
     rig.verify(daemon)
-    assert values(lookup(first.port, "_ddns-mux", "TXT"))
+    if fault != "no zone":
+        daemon.links[second].is_cut = False
+        rig.servers.append(second)
+        assert_only_plotter_differs(daemon, first, second)
