@@ -131,7 +131,32 @@ def test_pin_ends_when_the_other_servers_are_removed(rig):
     daemon, source = rig.quick_start("pdns")
     new = join(rig, daemon, "bind")
     rig.servers.remove(source)
-    daemon.reload(sync_edits_from=new.name)
+    del daemon.settings["sync_edits_from"]
+    daemon.reload()
+    assert_resolved(rig, daemon)
+    rig.servers.append(source)
+    daemon.reload(sync_edits_from=source.name)
+    rig.verify(daemon)
+
+
+def test_record_that_was_copied_by_hand_survives_a_restore(rig):
+    daemon, source = rig.quick_start("pdns")
+    join(rig, daemon, "bind")
+    backup = source.backup()
+    source.edit("add " + PLOTTER)
+    assert_resolved(rig, daemon)
+    source.restore(backup)
+    rig.verify(daemon)
+
+
+def test_records_of_both_sides_are_merged_on_the_source(rig):
+    """Follows doc/EVERYDAY.md 4."""
+    daemon, source = rig.quick_start("pdns")
+    new = rig.add("knot", "@ 3600 TXT mine\n")
+    daemon.reload()
+    daemon.wait_state(new, "conflict")
+    assert " MX " not in str(data(new))
+    rig.edit(source, "add @ 3600 TXT mine")
     assert_resolved(rig, daemon)
 
 

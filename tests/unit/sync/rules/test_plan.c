@@ -188,7 +188,7 @@ static const struct pin_row {
 	.conflicts = 6},
     {"a partial repair gives no version",
 	{{FLAGGED, "", ""}, {CURRENT, "a50 " PIN, "a1"}}, .conflicts = 3},
-    {"copied to the source", {{FLAGGED, "", "a1"}, {CURRENT, PIN, "a1"}},
+    {"only the pin is left", {{FLAGGED, "", ""}, {CURRENT, PIN, ""}},
 	.repaired = 2},
     {"deleted by hand", {{FLAGGED, "a50", "a2"}, {CURRENT, PIN, ""}},
 	.repaired = 2},
@@ -222,6 +222,43 @@ test_pins(void **state)
 		for (t = 0; t < COPIES; t++)
 			check_row_int(row->name, p.plan.findings[t].conflicts,
 			    targets_contain(row->conflicts, t));
+		free_passes(&p);
+	}
+}
+
+static void
+test_records_get_a_version_when_their_pin_ends(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		const char *stamp;
+		target_set repaired;
+	} rows[] = {
+	    {"copied to the source",
+		{{FLAGGED, "", "a1 t1"}, {CURRENT, PIN, "a1"}}, "a30+ *20", 3},
+	    {"it has one", {{FLAGGED, "a30+", "a1"}, {CURRENT, PIN, "a1"}},
+		"a30+ *20", 2},
+	    {"another pin stays",
+		{{FLAGGED, "", "a1"}, {CURRENT, PIN, "a1"},
+		    {CURRENT, PIN, "a2"}},
+		"a30+ *20", 3},
+	    {"the others differ",
+		{{CURRENT, "", "a1 a2"}, {CURRENT, PIN, "a1"},
+		    {CURRENT, "", "a1"}},
+		"*20", 2},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = 0};
+
+		plan_pass(&p, row->copies);
+		check_row(row->name,
+		    stamp_is(&p.diff.names->repair.stamp, row->stamp));
+		check_row_int(
+		    row->name, p.diff.names->repair.targets, row->repaired);
 		free_passes(&p);
 	}
 }
@@ -398,6 +435,7 @@ main(void)
 	    cmocka_unit_test(test_classification),
 	    cmocka_unit_test(test_markers),
 	    cmocka_unit_test(test_pins),
+	    cmocka_unit_test(test_records_get_a_version_when_their_pin_ends),
 	    cmocka_unit_test(test_versions_of_refused_rrsets),
 	    cmocka_unit_test(test_results),
 	    cmocka_unit_test(test_conflicts_are_counted),
