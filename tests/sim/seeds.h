@@ -33,15 +33,27 @@ static const struct listed_seed {
 } listed_seeds[] = {
     {CLASS_MIXED, "x", 1, 8, "a client's update has guards"},
     {CLASS_MIXED, "qxz", 1, 8, "a repair has guards"},
-    {CLASS_MIXED, "x", 38, 13, "an update waits for another mux's update"},
+    {CLASS_MIXED, "x", 381, 8, "an update waits for another mux's update"},
     {CLASS_MIXED, "u", 9, 6, "a missed update ends \"in sync\""},
     {CLASS_MIXED, "quk", 11, 11,
 	"an update fails if the mux knows a higher version"},
-    {CLASS_MIXED, "EG", 716, 5, "an update is refused if the holders disagree"},
+    {CLASS_MIXED, "E", 6, 5, "an update is refused if the holders disagree"},
     {CLASS_ORDINARY, "Gi", 59, 8,
 	"a source that lacks an edit was edited again"},
     {CLASS_MIXED, "y", 1, 8, "a retry is coalesced with its original"},
     {CLASS_MIXED, "Mi", 1, 12, "no record is removed at first contact"},
+    {CLASS_MIXED, "Mx", 5, 4, "no update changes a pinned name"},
+    {CLASS_MIXED, "Mi", 41, 3, "a pass removes a pin that is not needed"},
+    {CLASS_MIXED, "Ax", 60, 4, "a refused RRset delays no other repair"},
+
+    /* The oracle excuses histories that resemble the breach of these rules. */
+    {CLASS_MIXED, "NF", 1, 4, "what a fill has written is not pinned"},
+    {CLASS_MIXED, "EW", 19, 4, "without a source, no edit is undone"},
+    {CLASS_MIXED, "MGDi", 375, 3, "a repair writes records with their version"},
+    {CLASS_MIXED, "Lqu", 12, 4, "only holders get an update"},
+    {CLASS_MIXED, "EiA", 28, 2, "a refused RRset stops no other update"},
+    {CLASS_MIXED, "dpewD", 3857, 4, "a marked zone needs only one target"},
+
     {CLASS_MAJORITY, NULL, 1, MAJORITY_SEEDS, "a majority gives no name twice"},
 };
 
