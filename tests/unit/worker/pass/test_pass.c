@@ -248,7 +248,7 @@ static void
 update_again(void)
 {
 	deliver_to_b();
-	set_host(A, "a60", "a2");
+	set_host(A, "a" FUTURE, "a2");
 }
 
 static void
@@ -257,10 +257,30 @@ test_busy_name_is_not_behind(void **state)
 	(void)state;
 	set_up(2, TARGET_NONE);
 	set_host(A, "a50", "a1");
+	sync_missed(x.zone, targets_only(B));
 	x.on_transfer = update_again;
 	x.script = "G";
 	request_pass();
 	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
+static void
+update_another_type(void)
+{
+	set_host(A, "t" FUTURE " a50", "a1 t1");
+	set_host(B, "t" FUTURE, "t1");
+}
+
+static void
+test_busy_name_does_not_hide_an_old_miss(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a50", "a1");
+	x.on_transfer = update_another_type;
+	x.script = "G";
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_BEHIND);
 }
 
 static void
@@ -606,6 +626,7 @@ main(void)
 	    cmocka_unit_test(test_name_vanishes_between_the_transfers),
 	    cmocka_unit_test(test_recent_update_is_in_flight_unless_missed),
 	    cmocka_unit_test(test_busy_name_is_not_behind),
+	    cmocka_unit_test(test_busy_name_does_not_hide_an_old_miss),
 	    cmocka_unit_test(test_miss_during_a_pass_is_not_logged_as_in_sync),
 	    cmocka_unit_test(test_repair_is_shown_and_then_verified),
 	    cmocka_unit_test(test_only_a_complete_pass_takes_over_hints),
