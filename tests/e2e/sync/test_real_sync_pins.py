@@ -4,8 +4,8 @@
 import pytest
 
 from servers import FORWARD
-from sync_rig import (KINDS, QUICK_START, STATIC, claim, data, eventually,
-                      fixture_rig, leases, release, stamps)
+from sync_rig import (KINDS, QUICK_START, STATIC, claim, data, dhcid,
+                      eventually, fixture_rig, leases, release, stamps)
 
 assert fixture_rig
 PLOTTER = f"plotter.{FORWARD} 3600 A 192.0.2.8"
@@ -52,6 +52,20 @@ def test_client_asks_for_the_name_while_its_server_is_down(rig, kind, fault):
     daemon.wait_reason(new, "is different on")
     assert_kept(daemon, new)
     assert len(records(source)) == 2
+    daemon.sync_from(new)
+    assert_resolved(rig, daemon)
+
+
+def test_lease_with_the_pinned_address_does_not_end_the_pin(rig):
+    daemon, _ = rig.quick_start("pdns")
+    new = join(rig, daemon, "bind")
+    with daemon.without(new):
+        assert daemon.send("nxdomain plotter", "add " + PLOTTER,
+                           "add plotter 3600 " + dhcid("guest")) == "NOERROR"
+    daemon.wait_reason(new, "is different on")
+    assert_kept(daemon, new)
+    daemon.send(*release("plotter", "guest"))
+    assert_kept(daemon, new)
     daemon.sync_from(new)
     assert_resolved(rig, daemon)
 
