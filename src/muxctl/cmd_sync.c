@@ -2,8 +2,10 @@
 #include "muxctl/cmd_sync.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
+#include "lib/base/compat.h"
 #include "lib/base/json.h"
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
@@ -342,11 +344,22 @@ parse_name(struct run *run, const struct conf *conf)
 	return metadata_hash(&name, &run->hash);
 }
 
+/* Asks a running daemon to compare the zone, which updates its status. */
+static void
+notify_daemon(const struct conf *conf, const struct name *zone)
+{
+	char request[CONTROL_REQUEST_SIZE] = "verify-zone ";
+	char text[NAME_TEXT_MAX];
+
+	if (strlcat(request, name_text(zone, text), sizeof(request)) <
+	    sizeof(request))
+		ctl_client_notify(conf->control_socket, request);
+}
+
 static int
 sync_zone(struct session *session, const struct name *zone,
     const struct cmd_sync_options *options, enum run_mode mode, bool is_json)
 {
-	static const char verify[CONTROL_REQUEST_SIZE] = "verify";
 	const struct conf_target *source =
 	    conf_find_target(session->conf, options->source);
 	struct run run = {.mode = mode,
@@ -379,10 +392,9 @@ sync_zone(struct session *session, const struct name *zone,
 		/* A failed transfer is reported when the zone is copied. */
 		if (mode == RUN_CHECK)
 			return status;
-		if (run.plan.is_synced && !options->is_dry_run)
-			ctl_client_notify(
-			    session->conf->control_socket, verify);
 	}
+	if (run.plan.is_synced && !options->is_dry_run)
+		notify_daemon(session->conf, zone);
 	TARGETS_FOREACH (i, run.plan.targets)
 		differences_warn(session, i, session->errors[i]);
 	return status;
@@ -398,25 +410,29 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options,
 	const struct zone_set *zones = &session->conf->sync_zones;
 	int status, worst = ZONE_EQUAL;
 	char text[NAME_TEXT_MAX];
-	bool has_zone = false;
-	size_t i;
+	size_t i, nzones = 0, nverified = 0;
 
 	if (source == NULL)
 		return ctl_client_fail(options->source, "no such target");
 	for (i = 0; i < zones->count; i++) {
 		if (!zone_set_covers(&source->zones, &zones->names[i]))
 			continue;
-		has_zone = true;
+		nzones++;
 		if (mode != RUN_CHECK)
 			printf(
 			    "; zone %s\n", name_text(&zones->names[i], text));
 		status =
 		    sync_zone(session, &zones->names[i], options, mode, false);
 		worst = status > worst ? status : worst;
+		if (status == ZONE_EQUAL)
+			nverified++;
 	}
-	if (!has_zone)
+	if (nzones == 0)
 		return ctl_client_fail(
 		    options->source, "it has no synced zone; name a zone");
+	if (mode != RUN_CHECK && nverified < nzones)
+		printf("; zones that have failed or still differ: %zu of %zu\n",
+		    nzones - nverified, nzones);
 	return worst;
 }
 

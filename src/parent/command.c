@@ -154,6 +154,18 @@ run_verify(struct command_request *request)
 	return CONTROL_DONE;
 }
 
+/* Makes a worker compare a zone that "ddns-muxctl sync" has copied. */
+static int
+run_verify_zone(struct command_request *request)
+{
+	struct name zone;
+
+	if (!name_from_text(request->words[1], &zone))
+		return refuse(request, "invalid zone name");
+	generation_verify_zone(request->supervisor->current, &zone);
+	return CONTROL_DONE;
+}
+
 /* Returns whether a pass that began after since_us has compared all copies of a
  * zone, and has left a conflict on one of these targets. */
 static bool
@@ -343,6 +355,7 @@ static const struct command {
     {"disable", 1, 1, ADMIN | SERVING, run_disable},
     {"enable", 1, 1, ADMIN | SERVING, run_disable},
     {"verify", 0, 0, ADMIN, run_verify},
+    {"verify-zone", 1, 1, ADMIN | SERVING, run_verify_zone},
     {"log-level", 1, 1, ADMIN, run_log_level},
 };
 

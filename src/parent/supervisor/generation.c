@@ -350,6 +350,23 @@ send_settings(const struct generation *generation, struct child *child)
 }
 
 void
+generation_verify_zone(
+    const struct generation *generation, const struct name *zone)
+{
+	const struct child *owner =
+	    &generation->children[route_shard(zone, generation->conf->workers)];
+	const struct zone_set *synced = &generation->conf->sync_zones;
+	struct worker_msg msg;
+
+	if (owner->msg_fd == -1 || !conf_is_synced(generation->conf, zone))
+		return;
+	memset(&msg, 0, sizeof(msg));
+	msg.type = WORKER_MSG_VERIFY;
+	msg.zone = (uint32_t)(zone_set_find(synced, zone) - synced->names);
+	(void)worker_msg_write(owner->msg_fd, &msg);
+}
+
+void
 generation_send_settings(
     struct generation *generation, const struct live_settings *live)
 {

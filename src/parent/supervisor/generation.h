@@ -106,6 +106,10 @@ uint64_t generation_tick(struct generation *generation);
  */
 void generation_send_settings(
     struct generation *generation, const struct live_settings *live);
+/* Asks the owner of a zone to compare it, if it is synced. If the pipe is full,
+ * the request is lost, and the zone waits for its next routine pass. */
+void generation_verify_zone(
+    const struct generation *generation, const struct name *zone);
 /*
  * Returns the worker whose report on a target takes precedence: the report with
  * the worst state, and among those the oldest. Returns NULL if no worker is

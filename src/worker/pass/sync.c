@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/pass/sync.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
 
@@ -202,6 +203,18 @@ sync_request(struct sync *sync, uint64_t since_us)
 	if (since_us <= sync->requested_us)
 		return;
 	sync->requested_us = since_us;
+	wakeup_signal(&sync->wakeup);
+}
+
+void
+sync_request_zone(struct sync *sync, size_t index)
+{
+	struct sync_zone *zone = &sync->zones[index];
+
+	assert(index < sync->conf->sync_zones.count);
+	zone->requested_us = mono_us();
+	/* This outlasts a reload, whose pass must then not be omitted. */
+	zone->cached->changed_us = zone->requested_us;
 	wakeup_signal(&sync->wakeup);
 }
 

@@ -48,6 +48,8 @@ void sync_target_replaced(struct sync *sync, size_t target);
 /* Requests a pass over each zone that has not been compared after since_us
  * (mono_us). */
 void sync_request(struct sync *sync, uint64_t since_us);
+/* Requests a new pass over the zone with this index in sync_zones. */
+void sync_request_zone(struct sync *sync, size_t index);
 /*
  * Requests a pass over each zone that has not been compared after since_us
  * (mono_us), but within the load limit (worker/pass/schedule.h). This is for

@@ -20,6 +20,7 @@ struct sync_zone {
 	/* Its marker is protected by sync->lock. */
 	struct floor_cache_zone *cached;
 	struct floor_cache_zone spare;
+	_Atomic uint64_t requested_us; /* the last sync_request_zone() */
 
 	/* The targets whose last poll the sync thread has not taken yet. The
 	 * polls are protected by sync->lock. */

@@ -240,7 +240,8 @@ find_triggers(const struct sync_zone *zone, target_set targets)
 {
 	const struct sync *sync = zone->sync;
 	struct schedule_triggers triggers = {
-	    .requested_us = mono_max(sync->requested_us, sync->served_us),
+	    .requested_us = mono_max(zone->requested_us,
+		mono_max(sync->requested_us, sync->served_us)),
 	    .reconnected_us = sync->enabled_us,
 	    .changed_us = zone->cached->changed_us,
 	    .routine_us = sync->routine_us,

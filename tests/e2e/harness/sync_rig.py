@@ -445,10 +445,10 @@ class Daemon(mux.Mux):
 
     def command(self, *words, status=0):
         """Runs a command of ddns-muxctl that needs the configuration."""
+        limit_s = mux.START_LIMIT + len(self.settings.get("sync_zones", ()))
         done = subprocess.run(
             [mux.CTL, "-f", self.file, *words], stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=mux.START_LIMIT,
-            check=False)
+            capture_output=True, text=True, timeout=limit_s, check=False)
         assert done.returncode == status, done
         return done.stdout + done.stderr
 

@@ -352,6 +352,7 @@ def test_sync_without_a_zone_copies_all_synced_zones(farm, tmp_path):
         return muxctl(file, "sync", "--from", "source", "--yes", status=status)
     assert "name a zone" in sync(3).stderr
     done = sync(2, sync_zones=["a.example.", *synced])
+    assert done.stdout.endswith("have failed or still differ: 1 of 3\n")
     for zone in synced:
         assert f"; zone {zone}\n" in done.stdout
         assert data(other, zone) == data(source, zone)

@@ -170,6 +170,23 @@ test_reload_renews_the_last_result(void **state)
 }
 
 static void
+test_request_for_a_zone_needs_a_transfer(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	assert_false(run_pass());
+	sync_request_zone(x.sync, 0);
+	assert_true(run_pass());
+	assert_int_not_equal(x.ntransfers, 0);
+
+	x.ntransfers = 0;
+	sync_request_zone(x.sync, 0);
+	start_worker();
+	assert_true(run_pass());
+	assert_int_not_equal(x.ntransfers, 0);
+}
+
+static void
 test_new_source_needs_a_transfer(void **state)
 {
 	(void)state;
@@ -366,6 +383,7 @@ main(void)
 	    cmocka_unit_test(test_failed_soa_query_withdraws_in_sync),
 	    cmocka_unit_test(test_replaced_target_has_no_past),
 	    cmocka_unit_test(test_reload_renews_the_last_result),
+	    cmocka_unit_test(test_request_for_a_zone_needs_a_transfer),
 	    cmocka_unit_test(test_new_source_needs_a_transfer),
 	    cmocka_unit_test(test_new_address_needs_a_transfer),
 	    cmocka_unit_test(test_update_needs_a_transfer_whatever_the_serial),
