@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/cmd_compare.h"
 
-#include "lib/request/route.h"
 #include "muxctl/ctl_client.h"
 
 struct compare {
@@ -22,7 +21,7 @@ compare_zone(struct compare *compare, const struct name *zone)
 	size_t t;
 
 	session_begin(session, zone,
-	    compare->targets & route_targets(session->conf, zone));
+	    compare->targets & conf_zone_targets(session->conf, zone));
 	if (targets_count(session->targets) < 2)
 		return;
 	status = differences_find(

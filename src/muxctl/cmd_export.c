@@ -47,19 +47,15 @@ static bool
 is_relevant(const struct export_job *job, const struct name *zone)
 {
 	const struct conf *conf = job->conf;
-	bool is_used = false;
+	bool is_used = conf_is_synced(conf, zone);
 	size_t i;
 
-	if (job->client != NULL) {
-		for (i = 0; i < conf->ntargets; i++)
-			is_used |=
-			    zone_set_covers(&conf->targets[i].zones, zone);
-		return is_used && zone_set_covers(&job->client->zones, zone);
-	}
-	is_used = conf_is_synced(conf, zone);
+	if (job->client != NULL)
+		return !targets_is_empty(conf_zone_targets(conf, zone)) &&
+		       zone_set_covers(&job->client->zones, zone);
 	for (i = 0; i < conf->nclients; i++)
 		is_used |= zone_set_covers(&conf->clients[i].zones, zone);
-	return is_used && zone_set_covers(&job->target->zones, zone);
+	return is_used && conf_serves_zone(conf, job->target, zone);
 }
 
 /* Adds those names that are relevant and new. */

@@ -8,7 +8,6 @@
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
 #include "lib/dns/text.h"
-#include "lib/request/route.h"
 #include "muxctl/cmd_compare.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/lookup_verdict.h"
@@ -266,7 +265,7 @@ print_records(
 	if (records->name.len == 0)
 		return;
 	puts(name_text(&records->name, name));
-	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
+	TARGETS_FOREACH (t, conf_zone_targets(session->conf, &records->name)) {
 		const struct record_lines *set = &records->targets[t];
 		const char *target = session->conf->targets[t].name;
 
@@ -335,7 +334,7 @@ print_records_json(struct json *json, const struct session *session,
 	json_begin_object(json, NULL);
 	json_string(json, "name", name_text(&records->name, name));
 	json_begin_array(json, "targets");
-	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
+	TARGETS_FOREACH (t, conf_zone_targets(session->conf, &records->name)) {
 		json_begin_object(json, NULL);
 		json_string(json, "name", session->conf->targets[t].name);
 		json_string(json, "error", find_error(session, records, t));
@@ -412,7 +411,7 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	host->silent = targets_without(targets, session->targets);
 	subject = lookup_verdict_subject(host);
 	first_silent = targets_first(
-	    host->silent & route_targets(session->conf, &subject->name));
+	    host->silent & conf_zone_targets(session->conf, &subject->name));
 	if (targets_is_empty(subject->authoritative) &&
 	    first_silent != TARGET_NONE)
 		return fail(session->conf->targets[first_silent].name,

@@ -9,7 +9,6 @@
 #include "lib/base/json.h"
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
-#include "lib/request/route.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/sync_audit.h"
 #include "sync/io/repair.h"
@@ -371,7 +370,7 @@ sync_zone(struct session *session, const struct name *zone,
 	int status = COMPARE_AGAIN;
 	size_t i;
 
-	if (source == NULL || !zone_set_covers(&source->zones, &run.zone))
+	if (source == NULL || !conf_serves_zone(session->conf, source, zone))
 		return ctl_client_fail(
 		    options->source, "no such target for this zone");
 	if (options->name != NULL && !parse_name(&run, session->conf))
@@ -380,7 +379,7 @@ sync_zone(struct session *session, const struct name *zone,
 	if (options->name != NULL)
 		run.plan.only_name = &run.hash;
 	run.plan.source = (size_t)(source - session->conf->targets);
-	run.plan.targets = route_targets(session->conf, &run.zone);
+	run.plan.targets = conf_zone_targets(session->conf, &run.zone);
 	run.plan.is_synced = conf_is_synced(session->conf, &run.zone);
 	session_begin(session, &run.zone, run.plan.targets);
 	for (; status == COMPARE_AGAIN; run.ncomparisons++) {
@@ -415,7 +414,7 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options,
 	if (source == NULL)
 		return ctl_client_fail(options->source, "no such target");
 	for (i = 0; i < zones->count; i++) {
-		if (!zone_set_covers(&source->zones, &zones->names[i]))
+		if (!conf_serves_zone(session->conf, source, &zones->names[i]))
 			continue;
 		nzones++;
 		if (mode != RUN_CHECK)

@@ -7,7 +7,6 @@
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
 #include "lib/os/disabled.h"
-#include "lib/request/route.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/differences.h"
 #include "sync/io/batch.h"
@@ -171,7 +170,7 @@ find_and_delete(struct run *run, bool is_confirmed)
 static int
 unmark_zone(struct session *session, const struct name *zone, bool is_confirmed)
 {
-	target_set targets = route_targets(session->conf, zone);
+	target_set targets = conf_zone_targets(session->conf, zone);
 	struct run run = {.session = session};
 	enum cmd_unmark_status status;
 	size_t t;

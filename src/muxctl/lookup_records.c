@@ -7,7 +7,6 @@
 
 #include "lib/dns/rdata.h"
 #include "lib/dns/text.h"
-#include "lib/request/route.h"
 
 #define MS_PER_S 1000
 #define DHCPD_TXT_DIGITS 34
@@ -236,7 +235,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 	size_t t;
 
 	records->dhcid_type = PROBLEM_NO_DHCID;
-	TARGETS_FOREACH (t, route_targets(session->conf, &records->name)) {
+	TARGETS_FOREACH (t, conf_zone_targets(session->conf, &records->name)) {
 		struct record_lines *set = &records->targets[t];
 		bool is_authoritative = query_types(session, t, &records->name,
 		    set, targets_is_empty(records->having) ? records : NULL);

@@ -158,7 +158,9 @@ fallback_zone(const struct monitor *monitor, size_t target)
 	size_t i;
 
 	for (i = 0; i < synced->count; i++) {
-		if (zone_set_covers(served, &synced->names[i]))
+		if (targets_contain(
+			conf_zone_targets(monitor->conf, &synced->names[i]),
+			target))
 			return &synced->names[i];
 	}
 	return served->count > 0 ? &served->names[0] : &root;

@@ -112,7 +112,7 @@ check_accepted(const struct fuzz_env *w, const struct request *req)
 	enum update_kind kind = route_classify(&req->forms);
 	size_t i;
 
-	FUZZ_CHECK(req->targets == route_targets(&w->conf, &req->msg.zone));
+	FUZZ_CHECK(req->targets == conf_zone_targets(&w->conf, &req->msg.zone));
 	FUZZ_CHECK((kind == KIND_PLAIN) == (req->msg.counts[MSG_PREREQ] == 0));
 	for (i = 0; i < FUZZ_TARGETS; i++)
 		check_target(w, req, i);

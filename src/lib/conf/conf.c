@@ -109,6 +109,37 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 	return found != NULL && found->len == zone->len;
 }
 
+target_set
+conf_zone_targets(const struct conf *conf, const struct name *zone)
+{
+	target_set catch_all = TARGETS_EMPTY, closest = TARGETS_EMPTY;
+	size_t i, closest_len = 0;
+
+	for (i = 0; i < conf->ntargets; i++) {
+		const struct zone_set *listed = &conf->targets[i].zones;
+		const struct name *match = zone_set_find(listed, zone);
+
+		/* The root is the documented default, and is sorted first. */
+		if (listed->count == 0 || name_is_root(&listed->names[0]))
+			targets_add(&catch_all, i);
+		if (match == NULL || match->len < closest_len)
+			continue;
+		if (match->len > closest_len)
+			closest = TARGETS_EMPTY;
+		closest_len = match->len;
+		targets_add(&closest, i);
+	}
+	return catch_all | closest;
+}
+
+bool
+conf_serves_zone(const struct conf *conf, const struct conf_target *target,
+    const struct name *zone)
+{
+	return targets_contain(
+	    conf_zone_targets(conf, zone), (size_t)(target - conf->targets));
+}
+
 size_t
 conf_edit_source(const struct conf *conf, const struct name *zone)
 {
@@ -117,7 +148,7 @@ conf_edit_source(const struct conf *conf, const struct name *zone)
 
 	for (i = 0; i < conf->nsync_edits_from; i++) {
 		target = conf_find_target(conf, conf->sync_edits_from[i]);
-		if (target != NULL && zone_set_covers(&target->zones, zone))
+		if (target != NULL && conf_serves_zone(conf, target, zone))
 			return (size_t)(target - conf->targets);
 	}
 	return TARGET_NONE;

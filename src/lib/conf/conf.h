@@ -271,6 +271,15 @@ uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /*
+ * Returns the targets of a zone, or of a name in it: those whose "zones" have
+ * the longest match, and those that serve everything (ddns-mux.conf(5)). The
+ * set includes targets that are disabled or down, and may be empty.
+ */
+target_set conf_zone_targets(const struct conf *conf, const struct name *zone);
+/* Returns whether an element of conf->targets is in conf_zone_targets(). */
+bool conf_serves_zone(const struct conf *conf, const struct conf_target *target,
+    const struct name *zone);
+/*
  * Returns the target whose direct edits of a synced zone are replicated: the
  * first in sync_edits_from that serves the zone, or else TARGET_NONE
  * (doc/design/SYNC.md 2, rule 6).

@@ -208,12 +208,7 @@ compare_clients(const void *a, const void *b)
 static unsigned
 count_targets(const struct conf *conf, const struct name *zone)
 {
-	unsigned n = 0;
-	size_t i;
-
-	for (i = 0; i < conf->ntargets; i++)
-		n += zone_set_covers(&conf->targets[i].zones, zone);
-	return n;
+	return targets_count(conf_zone_targets(conf, zone));
 }
 
 /* The value and location of a require_confirmation setting. */

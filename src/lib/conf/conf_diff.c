@@ -78,16 +78,28 @@ compare_secret(struct diff *diff, const char *prefix,
 		emit(diff, "%ssecret changed", prefix);
 }
 
+/* Returns whether a target that is in both configurations gains a zone. Only
+ * the root and the names in the "zones" of listing are tested. */
 static bool
-has_new_zones(const struct zone_set *old, const struct zone_set *new)
+gains_zone(const struct conf *old, const struct conf *new, const char *target,
+    const struct conf *listing)
 {
-	size_t i;
+	static const struct name root = {.len = 1};
+	const struct conf_target *before = conf_find_target(old, target);
+	const struct conf_target *after = conf_find_target(new, target);
+	size_t t, i;
 
-	for (i = 0; i < new->count; i++) {
-		if (!zone_set_covers(old, &new->names[i]))
-			return true;
+	for (t = 0; t < listing->ntargets; t++) {
+		const struct zone_set *zones = &listing->targets[t].zones;
+
+		for (i = 0; i < zones->count; i++) {
+			if (conf_serves_zone(new, after, &zones->names[i]) &&
+			    !conf_serves_zone(old, before, &zones->names[i]))
+				return true;
+		}
 	}
-	return new->count == 0 && old->count > 0; /* empty: every zone */
+	return conf_serves_zone(new, after, &root) &&
+	       !conf_serves_zone(old, before, &root);
 }
 
 static void
@@ -111,7 +123,9 @@ compare_targets(
 		}
 		snprintf(prefix, sizeof(prefix), "target %s: ", b->name);
 		compare_group(diff, prefix, &conf_table_target, a, b);
-		if (has_new_zones(&a->zones, &b->zones))
+		/* It also gains a child zone that another target gives up. */
+		if (gains_zone(old, new, b->name, new) ||
+		    gains_zone(old, new, b->name, old))
 			emit(diff, "%snew zones: " FILL_ADVICE, prefix);
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;

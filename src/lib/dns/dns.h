@@ -58,6 +58,7 @@ enum rcode {
 #define TYPE_NAPTR 35
 #define TYPE_DNAME 39
 #define TYPE_OPT 41
+#define TYPE_DS 43
 #define TYPE_SSHFP 44
 #define TYPE_RRSIG 46
 #define TYPE_NSEC 47

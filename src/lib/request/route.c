@@ -1,17 +1,22 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/request/route.h"
 
-target_set
-route_targets(const struct conf *conf, const struct name *zone)
-{
-	target_set targets = TARGETS_EMPTY;
-	size_t i;
+#include <string.h>
 
-	for (i = 0; i < conf->ntargets; i++) {
-		if (zone_set_covers(&conf->targets[i].zones, zone))
-			targets_add(&targets, i);
-	}
-	return targets;
+target_set
+route_query(const struct conf *conf, const struct name *name, uint16_t type)
+{
+	size_t label_size = (size_t)name->data[0] + 1;
+	struct name parent;
+	target_set targets;
+
+	if (type != TYPE_DS || name_is_root(name))
+		return conf_zone_targets(conf, name);
+	parent.len = (uint8_t)(name->len - label_size);
+	memcpy(parent.data, name->data + label_size, parent.len);
+	targets = conf_zone_targets(conf, &parent);
+	return targets_is_empty(targets) ? conf_zone_targets(conf, name)
+					 : targets;
 }
 
 unsigned

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Classifies an update, and selects its targets and worker. No I/O. */
+/* Classifies an update, and selects where a request goes. No I/O. */
 #ifndef LIB_REQUEST_ROUTE_H
 #define LIB_REQUEST_ROUTE_H
 
@@ -20,9 +20,10 @@ enum update_kind {
 	KIND_OTHER
 };
 
-/* Returns the targets whose "zones" cover the zone (ddns-mux.conf(5)),
- * including those that are disabled or down. The set may be empty. */
-target_set route_targets(const struct conf *conf, const struct name *zone);
+/* Returns the targets that can answer a query; the set may be empty. A DS query
+ * goes to those of the parent zone, if it has any (RFC 4035 3.1.4.1). */
+target_set route_query(
+    const struct conf *conf, const struct name *name, uint16_t type);
 
 /* Returns the require_confirmation that is in effect for a key
  * (ddns-mux.conf(5)). The result is never CONFIRM_DEFAULT. */

@@ -69,11 +69,11 @@ append_configured(struct zone_health_table *table, const struct zone_set *names,
 
 	for (i = 0; i < names->count; i++) {
 		if (!name_is_root(&names->names[i]))
-			named |= route_targets(conf, &names->names[i]);
+			named |= conf_zone_targets(conf, &names->names[i]);
 	}
 	for (i = 0; i < names->count; i++) {
 		const struct name *name = &names->names[i];
-		target_set targets = route_targets(conf, name);
+		target_set targets = conf_zone_targets(conf, name);
 
 		if (name_is_root(name) && !conf_is_synced(conf, name))
 			targets = targets_without(targets, named);
@@ -156,7 +156,7 @@ zone_health_add(struct zone_health_table *table, const struct name *name)
 	if (zone != NULL ||
 	    table->count - table->nconfigured == ZONE_HEALTH_LEARNED_MAX)
 		return zone;
-	return append(table, *name, route_targets(table->conf, name));
+	return append(table, *name, conf_zone_targets(table->conf, name));
 }
 
 /* Adds a target to a set, or removes it. Returns whether that is a change. */

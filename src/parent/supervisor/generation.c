@@ -39,7 +39,7 @@ list_zones(struct generation *generation)
 	    sizeof(*generation->zones));
 	for (i = 0; generation->zones != NULL && i < set->count; i++) {
 		TARGETS_FOREACH (
-		    t, route_targets(generation->conf, &set->names[i]))
+		    t, conf_zone_targets(generation->conf, &set->names[i]))
 			generation->zones[generation->nzones++] =
 			    (struct metrics_zone){
 				.name = &set->names[i], .target = t};

@@ -114,7 +114,7 @@ check_update(const struct verifier *verifier, struct request *req)
 
 	if (msg->counts[MSG_ZONE] != 1 || msg->zone_type != TYPE_SOA)
 		return reject(STAT_MALFORMED, RCODE_FORMERR);
-	req->targets = route_targets(verifier->conf, &msg->zone);
+	req->targets = conf_zone_targets(verifier->conf, &msg->zone);
 	if (msg->zone_class != CLASS_IN || targets_is_empty(req->targets))
 		return reject(STAT_UNKNOWN_ZONE, RCODE_NOTAUTH);
 	if (!zone_set_covers(&req->client->zones, &msg->zone))
@@ -152,7 +152,7 @@ check_query(const struct verifier *verifier, const struct addr *from,
 		return reject(STAT_BAD_QTYPE, RCODE_NOTIMP);
 	if (!req->has_tsig && is_transfer)
 		return reject(STAT_NO_TSIG, RCODE_REFUSED);
-	req->targets = route_targets(verifier->conf, &msg->zone);
+	req->targets = route_query(verifier->conf, &msg->zone, msg->zone_type);
 	if (msg->zone_class != CLASS_IN || targets_is_empty(req->targets))
 		return reject(STAT_NOT_SERVED, RCODE_REFUSED);
 	if (req->has_tsig && !zone_set_covers(&req->client->zones, &msg->zone))
@@ -267,6 +267,6 @@ verify_relayed(const struct conf *conf, struct request *req)
 	    req->msg.counts[MSG_ZONE] != 1 ||
 	    update_check(req->data, &req->msg, &req->forms) != RCODE_NOERROR)
 		return false;
-	req->targets = route_targets(conf, &req->msg.zone);
+	req->targets = conf_zone_targets(conf, &req->msg.zone);
 	return !targets_is_empty(req->targets);
 }

@@ -71,7 +71,7 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		zone->schedule.compared_us = zone->cached->compared_us;
 		zone->status = table + i * conf->ntargets;
 		if (route_shard(zone->name, conf->workers) == worker)
-			zone->targets = route_targets(conf, zone->name);
+			zone->targets = conf_zone_targets(conf, zone->name);
 		pass_memory_init(&zone->memory, zone->targets);
 		TARGETS_FOREACH (t, zone->targets) {
 			sync->nzones[t]++;

@@ -287,6 +287,22 @@ def test_zone_is_added_deployed_and_signed(site):
             f"@{site.host(server).address} {name}")
 
 
+@follows("MAINTENANCE 2.5")
+def test_branch_has_a_server_of_its_own(empty_site):
+    site, servers = set_up(empty_site), (*SERVERS, "pdns-3")
+    site.follow("SERVERS 1.1")
+    site.follow("MAINTENANCE 2.5",
+                lambda old, part: old[:old.index("targets = (")] + part)
+    site.mark()
+    site.do(guide.section("EVERYDAY 5")[-1])
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+    assert holders(site, add(site, "main"), servers) == SERVERS
+    name = add(site, "desk", zone="branch.example.org")
+    assert holders(site, name, servers) == ("pdns-3",)
+    assert stored(site, name[:-1], ZONES[1]) == SERVERS
+    site.kea.run(f"ddns-muxctl lookup {name} && ddns-muxctl probe")
+
+
 @one_site(__name__)
 @follows("MAINTENANCE 5.1")
 def test_backing_out_deletes_only_the_bookkeeping_records(site):

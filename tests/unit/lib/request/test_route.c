@@ -182,10 +182,11 @@ static const struct {
 	const char *zone;
 	uint32_t targets;
 } zones[] = {
-    {"example.test", 0x7},
-    {"EXAMPLE.Test", 0x7},
-    {"sub.example.test", 0x7},
-    {"a.example.test", 0x7},
+    {"example.test", 0x3},
+    {"EXAMPLE.Test", 0x3},
+    {"sub.example.test", 0x3},
+    {"a.example.test", 0x5},
+    {"sub.a.example.test", 0x5},
     {"test", 0x5},
     {"other.test", 0x5},
     {"badexample.test", 0x5},
@@ -212,14 +213,50 @@ test_zones_select_targets(void **state)
 	fill_conf(&conf);
 	for (i = 0; i < NELEM(zones); i++) {
 		build_name(zones[i].zone, &zone);
-		check_row_int(zones[i].zone, route_targets(&conf, &zone),
+		check_row_int(zones[i].zone, conf_zone_targets(&conf, &zone),
 		    zones[i].targets);
 	}
 	build_long_name(NAME_LEN_MAX, &zone);
-	check_row_int("255 octets", route_targets(&conf, &zone), 0x5);
+	check_row_int("255 octets", conf_zone_targets(&conf, &zone), 0x5);
 	free(conf.targets[1].zones.names);
 	free(conf.targets[2].zones.names);
 	free(conf.targets[3].zones.names);
+}
+
+static void
+test_queries_select_targets(void **state)
+{
+	static const struct {
+		const char *label;
+		const char *zones[2]; /* of the two targets */
+		const char *name;
+		uint16_t type;
+		target_set targets;
+	} rows[] = {
+	    {"child", {"test", "a.test"}, "a.test", TYPE_SOA, 0x2},
+	    {"child first", {"a.test", "test"}, "a.test", TYPE_SOA, 0x1},
+	    {"equal matches", {"test", "test"}, "a.test", TYPE_SOA, 0x3},
+	    {"root is the default", {".", "a.test"}, "a.test", TYPE_SOA, 0x3},
+	    {"DS of the child", {"test", "a.test"}, "a.test", TYPE_DS, 0x1},
+	    {"DS in the child", {"test", "a.test"}, "b.a.test", TYPE_DS, 0x2},
+	    {"DS without a parent", {"test", "a.test"}, "test", TYPE_DS, 0x1},
+	    {"DS of the root", {".", "test"}, ".", TYPE_DS, 0x1},
+	};
+	static struct conf conf;
+	struct name name;
+	size_t i, t;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		conf_build(&conf, NELEM(rows[i].zones), NULL, 0);
+		for (t = 0; t < conf.ntargets; t++)
+			build_zones(&conf.targets[t].zones, rows[i].zones[t]);
+		build_name(rows[i].name, &name);
+		check_row_int(rows[i].label,
+		    route_query(&conf, &name, rows[i].type), rows[i].targets);
+		for (t = 0; t < conf.ntargets; t++)
+			free(conf.targets[t].zones.names);
+	}
 }
 
 static void
@@ -231,9 +268,9 @@ test_routing_handles_0_and_32_targets(void **state)
 	(void)state;
 	conf_build(&conf, 0, NULL, 0);
 	build_name("example.test", &zone);
-	check_row_int("none", route_targets(&conf, &zone), 0);
+	check_row_int("none", conf_zone_targets(&conf, &zone), 0);
 	conf.ntargets = CONF_TARGETS_MAX;
-	check_row_int("32", route_targets(&conf, &zone), 0xffffffff);
+	check_row_int("32", conf_zone_targets(&conf, &zone), 0xffffffff);
 }
 
 int
@@ -243,6 +280,7 @@ main(void)
 	    cmocka_unit_test(test_updates_are_classified),
 	    cmocka_unit_test(test_unknown_forms_are_kind_other),
 	    cmocka_unit_test(test_zones_select_targets),
+	    cmocka_unit_test(test_queries_select_targets),
 	    cmocka_unit_test(test_routing_handles_0_and_32_targets),
 	};
 

@@ -183,7 +183,7 @@ test_routing_cost_is_bounded(void **state)
 		memcpy(qname.data + i, "\1a", 2);
 	qname.data[i] = 0;
 	began = work;
-	assert_int_equal(route_targets(&conf, &qname), 0);
+	assert_int_equal(conf_zone_targets(&conf, &qname), 0);
 	check_row("query of 271 octets", work - began <= PER_OCTET * 271);
 }
 
