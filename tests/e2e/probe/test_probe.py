@@ -112,6 +112,26 @@ def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
 
 
+@pytest.mark.parametrize("stale_responses, status", [(3, 0), (1000, 1)])
+def test_probe_waits_until_an_update_is_served(synced, pair, stale_responses,
+                                               status):
+    daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
+    daemon.stop()
+    left = 0
+
+    def lag(r):
+        nonlocal left
+        is_stamp = r.data[12] == 24  # the length of the first label
+        if r.msg.updates:
+            left = stale_responses
+        elif is_stamp and left:
+            left -= 1
+            return r.reply(aa=1)
+        return pair[0].serve(r)
+    pair[0].default = lag
+    daemon.ctl("probe", "mem-1", kea_updates.FORWARD, status=status)
+
+
 @needs.raw_sockets
 def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """An off-path attacker can cause only a retransmission."""

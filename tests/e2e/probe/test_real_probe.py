@@ -16,7 +16,7 @@ import pytest
 from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
                      random_key, wait_until, without_metadata)
-from sync_rig import marker
+from sync_rig import InlineBind, marker
 from target.test_real_targets import fixture_group
 
 assert fixture_group
@@ -144,6 +144,17 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
     assert expected in daemon.ctl("probe", status=1)
+
+
+def test_probe_accepts_inline_signing(stack, start, tmp_path):
+    server = stack.enter_context(
+        InlineBind(tmp_path, [random_key("mux.")], [FORWARD]))
+    daemon = start([server.as_target("ns")], [CLIENT_KEY], control_socket=True,
+                   sync_zones=[FORWARD])
+    daemon.ctl("wait")
+    results = [daemon.ctl("probe", "ns", FORWARD, status=None)
+               for _ in range(40)]
+    assert results.count(f"{OK}\n") == 40, set(results)
 
 
 def with_lua_policy(server, stack, condition):
