@@ -546,15 +546,7 @@ end_read(struct updater *updater, struct update *update)
 	view.may_wait =
 	    update->fanout.strategy == CONFIRM_AVAILABLE &&
 	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
-	/*
-	 * The only target with a remembered version is restored, or disabled.
-	 * If all enabled targets have been read, no other can supply that
-	 * version, and updates of the name would fail for nothing.
-	 * Test: test_remembered_version_needs_a_missing_target.
-	 */
-	view.is_stale = !targets_is_empty(txn->missing) &&
-			stamp_cache_has_newer(updater->setup.stamp_cache, txn,
-			    sync_converged_us(update->zone));
+	view.is_stale = updater_miss_is_stale(updater, update);
 	step = txn_after_read(txn, &view);
 	txn->suspects = step.suspects;
 	/*

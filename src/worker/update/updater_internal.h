@@ -66,6 +66,9 @@ void updater_miss_report_read(const struct update *update, target_set read);
  * txn_view.is_stale. */
 void updater_miss_remember(
     struct updater *updater, const struct update *update);
+/* Returns txn_view.is_stale for a read that has ended. */
+bool updater_miss_is_stale(
+    const struct updater *updater, const struct update *update);
 /* Returns whether a decided update can be released: all its targets have
  * finished, and any hint would be in the order of its names. */
 bool updater_miss_is_settled(const struct update *update);

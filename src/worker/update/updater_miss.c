@@ -99,6 +99,24 @@ updater_miss_remember(struct updater *updater, const struct update *update)
 }
 
 bool
+updater_miss_is_stale(
+    const struct updater *updater, const struct update *update)
+{
+	/*
+	 * Count hints too. Suppose that only A has an update, and does not
+	 * serve it yet. B would give the name to a second client.
+	 * Test: test_lagging_holder_does_not_hide_a_hinted_version.
+	 */
+	target_set suppliers =
+	    update->txn.missing | (update->hinted & updater->enabled);
+
+	/* Ignore a version that nothing can supply, as after a restore. */
+	return !targets_is_empty(suppliers) &&
+	       stamp_cache_has_newer(updater->setup.stamp_cache, &update->txn,
+		   sync_converged_us(update->zone));
+}
+
+bool
 updater_miss_is_settled(const struct update *update)
 {
 	const struct order_entry *name;

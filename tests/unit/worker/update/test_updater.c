@@ -508,6 +508,7 @@ test_remembered_version_needs_a_missing_target(void **state)
 	usable = targets_only(A);
 	submit_and_read();
 	answer_update(A, applied);
+	sync_hint_failed(zone, B, now_us);
 	usable = BOTH;
 	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
 }
@@ -557,6 +558,16 @@ test_read_notes_the_slow_targets(void **state)
 }
 
 /* Retries */
+
+static void
+test_lagging_holder_does_not_hide_a_hinted_version(void **state)
+{
+	(void)state;
+	submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, timed_out);
+	assert_true(has_rcode(submit_and_read(), RCODE_SERVFAIL));
+}
 
 static void
 test_version_is_remembered_after_a_retry(void **state)
@@ -624,6 +635,7 @@ main(void)
 	    TEST(test_read_waits_for_a_target_without_a_pin),
 	    TEST(test_read_notes_the_slow_targets),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
+	    TEST(test_lagging_holder_does_not_hide_a_hinted_version),
 	    TEST(test_refused_version_is_not_remembered),
 	    TEST(test_differing_rejections_end_a_replacement),
 	};
