@@ -536,7 +536,7 @@ end_read(struct updater *updater, struct update *update)
 
 	txn_find_holders(
 	    txn, read, update->req->targets & updater->enabled, &known);
-	updater_miss_report_read(update, read);
+	updater_miss_report_read(updater, update, read);
 	update->slow |=
 	    targets_without(updater_find_at(update, PROGRESS_SENT) |
 				updater_find_at(update, PROGRESS_TO_SEND),
@@ -721,6 +721,7 @@ release(struct updater *updater, struct update *update)
 	assert(targets_contain_all(update->req->targets,
 	    update->applied | update->hinted | update->were_down));
 	updater_miss_report(update);
+	updater_miss_note_write(updater, update);
 	updater_miss_hand_off(updater, update);
 	name_table_remove(&updater->names, update);
 	TAILQ_REMOVE(&updater->updates, update, link);

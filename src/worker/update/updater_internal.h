@@ -6,6 +6,8 @@
 #include "worker/update/name_table.h"
 #include "worker/update/subrequest.h"
 
+#define RECENT_WRITES 1021 /* a prime, since versions are even */
+
 /* The updates in flight of one worker. */
 struct updater {
 	struct updater_setup setup;
@@ -18,6 +20,11 @@ struct updater {
 	uint64_t last_round;
 	struct name_table names;
 	struct subrequest_pool pool;
+	/* A hash table, by version. A collision can cost a pass. */
+	struct recent_write {
+		uint64_t version, at_us;
+		target_set applied;
+	} recent[RECENT_WRITES];
 };
 
 /* Returns the targets at which an update's state has this progress. */
@@ -61,7 +68,12 @@ bool updater_read_should_restart(
  * the update, and that get no hint. */
 void updater_miss_report(const struct update *update);
 /* Requests a pass for the targets that a read has not found to be holders. */
-void updater_miss_report_read(const struct update *update, target_set read);
+void updater_miss_report_read(const struct updater *updater,
+    const struct update *update, target_set read);
+/* Notes which targets have applied an update. For a moment, a read that lacks
+ * it there is no miss. */
+void updater_miss_note_write(
+    struct updater *updater, const struct update *update);
 /* Remembers the versions of an acknowledged update that some target lacks; see
  * txn_view.is_stale. */
 void updater_miss_remember(

@@ -3,6 +3,8 @@
 
 #include "lib/base/mono.h"
 
+#define LAG_US 1000000 /* for a target to serve a write that it has applied */
+
 /* Returns the targets whose guards can serve for a hint: they have applied the
  * write during which the update was decided. */
 static target_set
@@ -66,7 +68,39 @@ updater_miss_report(const struct update *update)
 }
 
 void
-updater_miss_report_read(const struct update *update, target_set read)
+updater_miss_note_write(struct updater *updater, const struct update *update)
+{
+	uint64_t version = update->txn.version;
+
+	if (version != VERSION_NONE)
+		updater->recent[version % RECENT_WRITES] =
+		    (struct recent_write){
+			version, updater->now_us, update->applied};
+}
+
+/* Returns the targets that have just applied a version that a read has found.
+ * With inline signing, BIND serves an update a moment after its response. */
+static target_set
+find_lagging(const struct updater *updater, const struct txn *txn)
+{
+	target_set lagging = TARGETS_EMPTY;
+	const struct txn_name *name;
+
+	for (name = txn->names; name != NULL; name = name->next) {
+		uint64_t version = version_newest(&name->stamp);
+		const struct recent_write *write =
+		    &updater->recent[version % RECENT_WRITES];
+
+		if (write->version == version &&
+		    updater->now_us < write->at_us + LAG_US)
+			lagging |= write->applied;
+	}
+	return lagging & txn->writable;
+}
+
+void
+updater_miss_report_read(
+    const struct updater *updater, const struct update *update, target_set read)
 {
 	target_set responded = read | update->txn.failed;
 	/*
@@ -76,9 +110,10 @@ updater_miss_report_read(const struct update *update, target_set read)
 	 * Test: test_target_with_a_hint_needs_no_pass.
 	 */
 	target_set hinted = update->hinted | sync_hinted(update->zone);
+	target_set lagging = find_lagging(updater, &update->txn);
 
 	sync_missed(update->zone,
-	    targets_without(responded, update->txn.holders | hinted));
+	    targets_without(responded, update->txn.holders | hinted | lagging));
 }
 
 void

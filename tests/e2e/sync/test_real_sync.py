@@ -107,6 +107,18 @@ def test_rapid_updates_of_one_name_get_the_right_rcodes(rig, kinds):
     rig.verify(daemon)
 
 
+def test_lag_of_inline_signing_is_no_missed_update(rig):
+    daemon, *_ = rig.start("bind", "inline-bind")
+    for server in rig.servers:
+        daemon.wait_log(f"{server.name}: in sync")
+    before = len(daemon.log.lines)
+    for name in (f"h{n}" for n in range(40)):
+        for step in claim, release:
+            assert daemon.send(*step(name, name)) == "NOERROR"
+    assert not any("in sync" in line for line in daemon.log.lines[before:])
+    rig.verify(daemon)
+
+
 def test_long_txt_string_loaded_by_pdnsutil_is_repaired(rig):
     for server in rig.add("pdns"), rig.add("pdns"):
         server.add_record("key", "TXT", f'"{"x" * 300}"')

@@ -485,6 +485,39 @@ test_target_with_a_hint_needs_no_pass(void **state)
 }
 
 static void
+test_lagging_target_needs_no_pass(void **state)
+{
+	static const struct row {
+		const char *name;
+		uint64_t age_us;
+		bool is_ours, needs_pass;
+	} rows[] = {
+	    {"just applied", 999999, true, false},
+	    {"applied earlier", 1000000, true, true},
+	    {"written by another mux", 0, false, true},
+	};
+	const struct row *row;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct stamp written = submit_and_read()->txn.names->stamp;
+		struct update *update;
+
+		answer_update(A, applied);
+		answer_update(B, applied);
+		run_after(row->age_us);
+		update = submit(ADD);
+		answer_read(A, row->is_ours ? written : stamp_of("a50"));
+		answer_read(B, no_stamp);
+		check_row_int(row->name, update->fanout.sent, targets_only(A));
+		answer_update(A, applied);
+		check_row_int(row->name, status[B].hints, 1);
+		check_row_int(row->name, !is_in_sync(B), row->needs_pass);
+		tear_down(state);
+		set_up_clients(state);
+	}
+}
+
+static void
 test_hints_keep_the_order_of_a_name(void **state)
 {
 	struct stamp written = submit_and_read()->txn.names->stamp;
@@ -511,6 +544,16 @@ test_remembered_version_needs_a_missing_target(void **state)
 	sync_hint_failed(zone, B, now_us);
 	usable = BOTH;
 	assert_int_equal(submit_and_read()->state, UPDATE_WRITING);
+}
+
+static void
+test_lagging_holder_does_not_hide_a_hinted_version(void **state)
+{
+	(void)state;
+	submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, timed_out);
+	assert_true(has_rcode(submit_and_read(), RCODE_SERVFAIL));
 }
 
 static void
@@ -558,16 +601,6 @@ test_read_notes_the_slow_targets(void **state)
 }
 
 /* Retries */
-
-static void
-test_lagging_holder_does_not_hide_a_hinted_version(void **state)
-{
-	(void)state;
-	submit_and_read();
-	answer_update(A, applied);
-	answer_update(B, timed_out);
-	assert_true(has_rcode(submit_and_read(), RCODE_SERVFAIL));
-}
 
 static void
 test_version_is_remembered_after_a_retry(void **state)
@@ -625,6 +658,7 @@ main(void)
 	    TEST(test_prerequisites_alone_are_not_missed),
 	    TEST(test_write_that_a_read_confirms_leaves_no_hint),
 	    TEST(test_target_with_a_hint_needs_no_pass),
+	    TEST(test_lagging_target_needs_no_pass),
 	    TEST(test_hints_keep_the_order_of_a_name),
 	    TEST(test_remembered_version_needs_a_missing_target),
 	    TEST(test_version_is_remembered_after_a_retry),
