@@ -111,6 +111,23 @@ send_response(const uint8_t *data, size_t size)
 	return PREFIX_LEN + len;
 }
 
+/* Compares the transfer's DNSSEC keys with themselves, and with none. */
+static void
+check_signing(void)
+{
+	static const struct conf conf;
+	const struct signing copies[] = {x.signing, x.signing, {.nkeys = 0}};
+	bool is_signed = x.signing.nkeys > 0 && !x.signing.has_overflowed;
+	char warning[SIGNING_TEXT_SIZE];
+
+	FUZZ_CHECK(x.signing.nkeys <= SIGNING_KEYS_MAX);
+	FUZZ_CHECK(x.signing.nsignatures <= SIGNING_KEYS_MAX);
+	FUZZ_CHECK(signing_check(&conf, copies, targets_below(2), warning) !=
+		   targets_below(2));
+	(void)signing_check(&conf, copies, targets_below(3), warning);
+	FUZZ_CHECK((warning[0] != '\0') == is_signed);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -121,6 +138,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		data += n;
 		size -= n;
 	}
+	check_signing();
 	FUZZ_CHECK(diff_end_first(&diff, 3));
 	diff_free(&diff);
 	return 0;

@@ -329,6 +329,9 @@ def xfr_seeds():
     ptr = wire.rr(b"\3Ptr\xc0\x0c", wire.PTR, rdata=b"\2H1\xc0\x0c")
     srv = wire.rr(b"\4_sip\xc0\x0c", wire.SRV, rdata=bytes(6) + b"\xc0\x0c")
     rrsig = wire.rr(b"\2h1\xc0\x0c", 46, rdata=bytes(20))
+    key = wire.rr(b"\xc0\x0c", 48, rdata=b"\1\1\3\x0d\0\1")
+    by_key = wire.rr(b"\xc0\x0c", 46,
+                     rdata=b"\0\6\x0d" + bytes(13) + b"\4\x0f\0")
     outside = wire.rr("h1.example.org", wire.A, rdata=bytes(4))
 
     def response(*records, mode=0, flags=0x8400):
@@ -337,6 +340,8 @@ def xfr_seeds():
         return struct.pack(">BH", mode, len(data)) + data
 
     put("xfr", "one", response(soa, h1, h2, ptr, srv, rrsig, soa))
+    put("xfr", "dnssec", response(soa, by_key, key, soa))
+    put("xfr", "many-keys", response(soa, *[by_key, key] * 17, soa))
     put("xfr", "twice", response(soa, h1, h1, h1, h2, soa))
     put("xfr", "each", b"".join(map(response, (soa, h1, h2, ptr, soa))))
     put("xfr", "unsigned", response(soa) + response(h1, mode=unsigned)

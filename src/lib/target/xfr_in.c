@@ -32,6 +32,7 @@ xfr_in_start(struct xfr_in *transfer, const struct name *zone,
 	transfer->error = NULL;
 	transfer->bad_owner.len = 0;
 	transfer->rcode = RCODE_NOERROR;
+	transfer->signing = (struct signing){.nkeys = 0};
 	transfer->bytes_left = XFR_SIZE_MAX;
 	transfer->zone = zone;
 	transfer->tsig = tsig;
@@ -186,6 +187,7 @@ xfr_in_next_canonical(struct xfr_in *transfer, struct record *record)
 	do {
 		if (!xfr_in_next_rr(transfer, &rr))
 			return false;
+		signing_add(&transfer->signing, transfer->zone, &rr);
 	} while (rdata_is_server_generated(rr.type));
 	name_lower(&rr.owner);
 	wr_init(&writer, transfer->record, sizeof(transfer->record));

@@ -19,6 +19,7 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/msg.h"
 #include "lib/dns/tsig_stream.h"
+#include "lib/target/signing.h"
 
 /* The size in bytes of a buffer for a signed AXFR query. */
 #define XFR_REQUEST_SIZE 1024
@@ -47,6 +48,7 @@ struct xfr_in {
 	struct name bad_owner; /* of the record in error; len 0: unknown */
 	unsigned rcode; /* RCODE of the last response */
 	uint32_t serial; /* of the first SOA, once STARTED */
+	struct signing signing; /* collected by xfr_in_next_canonical() */
 	uint64_t bytes_left;
 
 	const struct name *zone;

@@ -12,6 +12,7 @@
 
 #include "lib/conf/conf.h"
 #include "lib/counters/counters.h"
+#include "lib/target/signing.h"
 
 /* A synced zone on one target: a sanitised copy of its struct sync_status. */
 struct metrics_zone {
@@ -23,7 +24,7 @@ struct metrics_zone {
 	uint64_t verified_s; /* Unix time when last found in sync, or 0 */
 	uint64_t pass_us; /* start of the last pass (mono_us), or 0 */
 	bool has_edit_right; /* see struct sync_status */
-	char reason[768]; /* printable ASCII */
+	char reason[768], warning[SIGNING_TEXT_SIZE]; /* printable ASCII */
 };
 
 /* Daemon-wide values, kept by the parent. Timestamps are Unix time. */

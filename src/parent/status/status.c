@@ -211,6 +211,27 @@ describe_limits(FILE *out, const struct status *status,
 	}
 }
 
+/* Shows only the first zone's warning, since one server can cause hundreds. */
+static void
+describe_warning(FILE *out, const struct generation *generation,
+    void (*line)(FILE *out, const char *label, const char *text))
+{
+	char text[sizeof("zone : ") + NAME_TEXT_MAX + SIGNING_TEXT_SIZE];
+	char name[NAME_TEXT_MAX];
+	size_t i;
+
+	for (i = 0; i < generation->nzones; i++) {
+		const struct metrics_zone *synced = &generation->zones[i];
+
+		if (synced->warning[0] == '\0')
+			continue;
+		snprintf(text, sizeof(text), "zone %s: %s",
+		    name_text(synced->name, name), synced->warning);
+		line(out, "warning", text);
+		return;
+	}
+}
+
 void
 status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
@@ -218,6 +239,7 @@ status_describe_daemon(FILE *out, const struct status *status,
 {
 	char age[AGE_TEXT_MAX], text[200];
 
+	describe_warning(out, supervisor->current, line);
 	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s",
 	    status->workers, supervisor->current->conf->workers,
 	    (unsigned long long)supervisor->restarts,

@@ -59,7 +59,8 @@ void status_read(struct status *status, const struct supervisor *supervisor,
 void status_describe_reasons(FILE *out, const struct status *status,
     const struct supervisor *supervisor, bool is_full,
     void (*print)(FILE *out, const char *text));
-/* Calls line() with a label and a text for the workers and the counters. */
+/* Calls line() with a label and a text for any warning, the workers and the
+ * counters. */
 void status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));

@@ -425,6 +425,7 @@ table_print_json(struct json *json, const struct supervisor *supervisor)
 		json_string(
 		    json, "state", zone_states[zone_state(synced, health)]);
 		json_string(json, "reason", zone_reason(synced, health));
+		json_string(json, "warning", synced->warning);
 		json_bool(
 		    json, "edit_source", is_edit_source(generation, synced));
 		json_bool(

@@ -82,11 +82,22 @@ zone_status(
 		    ->sync_status[row * generation->conf->ntargets + target];
 }
 
+/* Copies a worker's text, which is not trusted, as printable ASCII. */
+static void
+copy_text(char *to, const char *from, size_t size)
+{
+	memcpy(to, from, size - 1);
+	to[size - 1] = '\0';
+	for (; *to != '\0'; to++) {
+		if (*to < ' ' || *to > '~')
+			*to = '?';
+	}
+}
+
 void
 generation_read_zones(struct generation *generation)
 {
 	struct metrics_zone *synced;
-	char *c;
 
 	_Static_assert(
 	    sizeof(synced->reason) == SYNC_REASON_SIZE, "sizes differ");
@@ -104,12 +115,10 @@ generation_read_zones(struct generation *generation)
 		synced->conflicts = status->conflicts;
 		synced->repaired = status->repaired;
 		synced->verified_s = status->verified_s;
-		memcpy(
-		    synced->reason, status->reason, sizeof(synced->reason) - 1);
-		for (c = synced->reason; *c != '\0'; c++) {
-			if (*c < ' ' || *c > '~')
-				*c = '?';
-		}
+		copy_text(
+		    synced->reason, status->reason, sizeof(synced->reason));
+		copy_text(
+		    synced->warning, status->warning, sizeof(synced->warning));
 	}
 }
 

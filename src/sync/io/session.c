@@ -611,3 +611,9 @@ session_transfer_serial(const struct session *session, size_t target)
 {
 	return session->conns[target].xfr.serial;
 }
+
+struct signing
+session_transfer_signing(const struct session *session, size_t target)
+{
+	return session->conns[target].xfr.signing;
+}

@@ -157,5 +157,9 @@ void session_read_zone(
 /* Returns the serial in the last session_transfer() from one of
  * session->targets. */
 uint32_t session_transfer_serial(const struct session *session, size_t target);
+/* Returns the DNSSEC keys in the last session_transfer() from one of
+ * session->targets. */
+struct signing session_transfer_signing(
+    const struct session *session, size_t target);
 
 #endif

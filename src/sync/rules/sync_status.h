@@ -25,6 +25,7 @@
 #include <stdatomic.h>
 
 #include "lib/conf/conf.h"
+#include "lib/target/signing.h"
 #include "sync/rules/marker.h"
 
 #define SYNC_REASON_SIZE 768
@@ -70,6 +71,9 @@ struct sync_status {
 	/* The highest SOA serial seen, if has_serial is not 0. */
 	_Atomic uint32_t serial, has_serial;
 	char reason[SYNC_REASON_SIZE]; /* cause and remedy, or "" */
+	/* The zone's warning from signing_check() if it names this target, or
+	 * "". It does not affect the state. */
+	char warning[SIGNING_TEXT_SIZE];
 };
 
 /*

@@ -135,6 +135,36 @@ report_unmarked(struct run *run)
 	memory->unmarked = targets_without(memory->unmarked, read) | unmarked;
 }
 
+/* Publishes the zone's warning about DNSSEC keys, and logs it if it is new. */
+static void
+report_signing(const struct run *run)
+{
+	const struct session *session = run->session;
+	struct sync_status *status = run->pass->status;
+	struct signing copies[CONF_TARGETS_MAX];
+	char warning[SIGNING_TEXT_SIZE];
+	target_set named;
+	size_t t;
+
+	/* Keep a warning while an enabled target that it names is unread. */
+	TARGETS_FOREACH (
+	    t, targets_without(run->pass->enabled, session->targets)) {
+		if (status[t].warning[0] != '\0')
+			return;
+	}
+	TARGETS_FOREACH (t, session->targets)
+		copies[t] = session_transfer_signing(session, t);
+	named = signing_check(session->conf, copies, session->targets, warning);
+	if (!targets_is_empty(named) &&
+	    strncmp(warning, status[targets_first(named)].warning,
+		sizeof(warning)) != 0)
+		log_warn("zone %s: %s", run->zone, warning);
+	TARGETS_FOREACH (t, run->pass->targets)
+		strlcpy(status[t].warning,
+		    targets_contain(named, t) ? warning : "",
+		    sizeof(status[t].warning));
+}
+
 /*
  * Writes a nonce into the marker of each target that is new or was restored
  * (doc/design/SYNC.md 2, rule 8). Returns whether the pass has to start over.
@@ -300,6 +330,7 @@ pass_compare(struct run *run)
 
 	read_copies(run);
 	report_unmarked(run);
+	report_signing(run);
 	/*
 	 * The only current target is down, one is restored, and one is empty.
 	 * The empty one must not start a fill from the outdated one.

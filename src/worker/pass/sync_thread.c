@@ -201,7 +201,8 @@ has_nothing_to_report(const struct sync_zone *zone, const struct pass *pass)
 		const struct sync_status *status = &zone->status[t];
 
 		if (status->pass_us != pass->start_us ||
-		    status->state != SYNC_IN_SYNC || status->reason[0] != '\0')
+		    status->state != SYNC_IN_SYNC ||
+		    status->reason[0] != '\0' || status->warning[0] != '\0')
 			return false;
 	}
 	return true;

@@ -89,6 +89,22 @@ def test_probe_covers_every_target_and_zone(start, targets):
                                  "ok": True, "result": good, "warning": None}]}
 
 
+def test_comparison_of_keys_costs_the_same_for_each_zone(start, targets):
+    """A dead target is asked only about the first."""
+    all_three = targets("one", "two", "dead", default=by_opcode(soa, ok),
+                        separate_own=False)
+    _, two, dead = all_three
+    dead.default = drop
+    zones = [f"z{n}.example" for n in range(40)]
+    daemon = start([t.config(zones=zones, timeout_ms=1000, transport="tcp")
+                    for t in all_three], control_socket=True)
+    daemon.stop()
+    daemon.ctl("probe", "one")
+    dnssec_ok = struct.pack(">BHHIH", 0, 41, 1232, 0x8000, 0)  # an OPT record
+    assert [sum(dnssec_ok in r.data for r in t.received)
+            for t in (two, dead)] == [2 * len(zones), 1]
+
+
 @needs.namespaces  # or its queries would reach the host's resolver
 def test_probe_reports_what_it_cannot_test(start, targets):
     one, = targets("one")

@@ -163,6 +163,14 @@ session_transfer_serial(const struct session *s, size_t target)
 	return x.copies[target].serial;
 }
 
+struct signing
+session_transfer_signing(const struct session *s, size_t target)
+{
+	(void)s;
+	(void)target;
+	return (struct signing){.nkeys = 0};
+}
+
 void
 session_transfer(struct session *s, struct diff *d)
 {
