@@ -12,7 +12,13 @@ fail() {
   exit 1
 }
 
-# Ends the script during the checks, which precede all changes.
+# Reports a failed check. The other checks still run, but no change follows.
+object() {
+  printf 'ddns-mux: %s\n' "$*" >&2
+  has_objection=true
+}
+
+# Ends the script before any change, if no further check is possible.
 refuse() { fail "$@" 'Nothing was changed.'; }
 
 # Shows the output of a command only if it fails.
@@ -73,12 +79,6 @@ check_database() {
   [ "$(value "$active" config-dir)" -ef "$(value "$stored" config-dir)" ] ||
       refuse "PowerDNS uses other files than pdnsutil. $elsewhere"
   all_zones=$(pdnsutil list-all-zones 2>/dev/null)
-  for zone; do
-    quietly pdnsutil get-meta "$zone" ||
-        refuse "the zone $zone does not exist here. If it is only a parent" \
-        'domain of your zones, list those with "export --zone".' \
-        "$elsewhere" 'Otherwise create it with "pdnsutil create-zone".'
-  done
 }
 
 check_key() {
@@ -86,7 +86,7 @@ check_key() {
   case $(printf '%s\n' "$keys" | sed 's/\. / /g; s/.*/<&>/') in
   *"<${key%.} $algorithm $secret>"*) has_key=true ;;
   *"<${key%.} "*)
-    refuse "a different key is already named $key If another site uses it," \
+    object "a different key is already named $key If another site uses it," \
         'give our key a new name (MAINTENANCE.md 3.2). If nothing uses it,' \
         "run \"pdnsutil delete-tsig-key $key\"." ;;
   *) has_key=false ;;
@@ -101,10 +101,21 @@ check_unsigned_clients() {
   clients=$(value "$active" allow-dnsupdate-from
       metadata "$1" ALLOW-DNSUPDATE-FROM)
   [ -z "$clients" ] ||
-      refuse "the zone $1 requires no key for updates from" $clients \
-      'and our key would lock those clients out. Give them a key first.' \
-      'If there are none, run' \
+      object "the zone $1 requires no key for updates from" $clients \
+      'and our key would lock those clients out. Give them a key first' \
+      '(ADOPTING.md 1.1). If there are none, run' \
       "\"pdnsutil add-meta $1 TSIG-ALLOW-DNSUPDATE $key\"."
+}
+
+# Prints the first zone whose NOTIFY is signed with a key other than ours.
+find_signing_zone() {
+  for other in $all_zones; do
+    signer=$(metadata "$other" TSIG-ALLOW-AXFR | sed -n 1p)
+    if ! is_among "$signer" '' "$key" && is_primary "$other"; then
+      printf '%s\n' "$other"
+      break
+    fi
+  done
 }
 
 # PowerDNS signs NOTIFY with the first key in TSIG-ALLOW-AXFR. The setting that
@@ -114,14 +125,25 @@ check_notify() {
   is_on "$active" send-signed-notify && is_primary "$1" || return 0
   [ -z "$(metadata "$1" TSIG-ALLOW-AXFR)" ] || return 0
   problem="NOTIFY for $1 would be signed with our key, which secondaries lack."
-  for other in $all_zones; do
-    signer=$(metadata "$other" TSIG-ALLOW-AXFR | sed -n 1p)
-    if ! is_among "$signer" '' "$key" && is_primary "$other"; then
-      refuse "$problem Signing must stay on for $other. Give the secondaries" \
-          "a key, and run \"pdnsutil add-meta $1 TSIG-ALLOW-AXFR THEIR-KEY\"."
-    fi
-  done
-  refuse "$problem Set send-signed-notify=no, and restart PowerDNS."
+  # The search reads every zone, so it runs only once.
+  if [ -z "${signing_zone=$(find_signing_zone)}" ]; then
+    object "$problem Set send-signed-notify=no, and restart PowerDNS."
+  else
+    object "$problem Signing must stay on for $signing_zone. Give the" \
+        'secondaries a key, and run' \
+        "\"pdnsutil add-meta $1 TSIG-ALLOW-AXFR THEIR-KEY\"."
+  fi
+}
+
+check_zone() {
+  if ! quietly pdnsutil get-meta "$1"; then
+    object "the zone $1 does not exist here. If it is only a parent" \
+        'domain of your zones, list those with "export --zone".' \
+        "$elsewhere" 'Otherwise create it with "pdnsutil create-zone".'
+  elif [ -n "$key" ]; then
+    check_unsigned_clients "$1"
+    check_notify "$1"
+  fi
 }
 
 # Permissions that have no effect now would take effect with dnsupdate=yes.
@@ -129,7 +151,7 @@ check_leftovers() {
   problem='turning on updates would also activate'
   for name in allow-dnsupdate-from lua-dnsupdate-policy-script; do
     if printf '%s\n' "$stored" "$running" | grep -q "^$name=."; then
-      refuse "$problem $name, for all zones. Remove that setting, and" \
+      object "$problem $name, for all zones. Remove that setting, and" \
           'restart PowerDNS.'
     fi
   done
@@ -137,10 +159,34 @@ check_leftovers() {
     clients=$(metadata "$other" ALLOW-DNSUPDATE-FROM)
     for client in $clients; do
       is_among "$other" "$@" && is_among "$client" $addresses ||
-          refuse "$problem the permission of $client to update $other." \
+          object "$problem the permission of $client to update $other." \
           "Remove it with \"pdnsutil set-meta $other ALLOW-DNSUPDATE-FROM\"."
     done
   done
+}
+
+# Without an include-dir, the script cannot turn on updates itself.
+check_include_dir() {
+  [ ! -d "$(value "$stored" include-dir)" ] || return 0
+  [ -z "$(value "$stored" allow-dnsupdate-from)" ] &&
+      [ "$(value "$stored" dnsupdate)" = yes ] ||
+      object 'add the two lines "allow-dnsupdate-from=" and "dnsupdate=yes"' \
+      'to the end of pdns.conf, and run this script again. Without the' \
+      'first, local users could update all your zones.'
+}
+
+check_all() {
+  has_objection=false
+  check_database
+  [ -z "$key" ] || check_key
+  for zone; do
+    check_zone "$zone"
+  done
+  if ! is_on "$active" dnsupdate; then
+    check_leftovers "$@"
+    check_include_dir
+  fi
+  ! $has_objection || fail 'Nothing was changed.'
 }
 
 # Changes
@@ -149,10 +195,6 @@ check_leftovers() {
 store() {
   [ "$(value "$stored" "$1")" != "$2" ] || return 0
   directory=$(value "$stored" include-dir)
-  [ -d "$directory" ] ||
-      refuse 'add the two lines "allow-dnsupdate-from=" and "dnsupdate=yes"' \
-      'to the end of pdns.conf, and run this script again. Without the' \
-      'first, local users could update all your zones.'
   (umask 022 && printf '\n%s=%s\n' "$1" "$2" >>"$directory/ddns-mux.conf")
   read_settings
   [ "$(value "$stored" "$1")" = "$2" ] ||
@@ -208,16 +250,8 @@ activate() {
 
 main() {
   read_settings
-  check_database "$@"
-  if [ -n "$key" ]; then
-    check_key
-    for zone; do
-      check_unsigned_clients "$zone"
-      check_notify "$zone"
-    done
-  fi
+  check_all "$@"
   if ! is_on "$active" dnsupdate; then
-    check_leftovers "$@"
     # The default would let every local user update the other zones.
     store allow-dnsupdate-from ''
     store dnsupdate yes

@@ -40,13 +40,30 @@ class Server:
 
     def refusal(self, cause):
         """Expects the script to stop for this cause without any change.
-        Returns the texts that its message has in quotes."""
+        Returns the texts that its messages have in quotes."""
         old = metadata(self.host)
         with pytest.raises(AssertionError, match=cause) as error:
             self.site.ssh(self.script(), self.host.name)
         assert metadata(self.host) == old
-        message = re.search("ddns-mux: .*Nothing was changed", str(error.value))
-        return re.findall('"(.*?)"', message[0])
+        messages = re.search("(?s)ddns-mux: .*?Nothing was changed",
+                             str(error.value))
+        return re.findall('"(.*?)"', messages[0])
+
+    def add_zones(self, numbers, kind="native"):
+        """Creates zones, and lets ddns-mux manage them."""
+        for zone in (f"z{number}.example" for number in numbers):
+            self.host.run(f"pdnsutil create-zone {zone} && "
+                          f"pdnsutil set-kind {zone} {kind}")
+            self.kea.run(f"sed -i 's/zones = ./& \"{zone}\",/' {MUX_CONF}")
+
+    def count_calls(self, ending):
+        """Runs the script, and returns how often it has run pdnsutil."""
+        self.host.write("/run/script", self.script())
+        self.host.write("/run/pdnsutil", "#!/bin/sh\necho >>/run/count\n"
+                        'exec /usr/bin/pdnsutil "$@"\n')
+        assert self.host.shell("chmod +x /run/pdnsutil; PATH=/run:$PATH "
+                               "sh /run/script").stdout.endswith(ending)
+        return int(self.host.run("wc -l </run/count && rm /run/count"))
 
     def accepts_local_update(self, zone=OTHER_ZONE):
         output = self.host.shell(
@@ -121,6 +138,41 @@ def test_local_clients_are_not_locked_out(server, argument):
     server.set_up()
     server.host.restart("pdns")
     assert server.accepts_local_update()
+
+
+def test_one_stop_lists_every_objection(server):
+    server.configure("dnsupdate=yes")
+    server.add_zones(range(5))
+    server.host.run("pdnsutil generate-tsig-key ddns-mux-ns1 hmac-sha256")
+    advice = server.refusal("(?s)a different key.*lock those clients out")
+    assert len(advice) == 1 + 6
+    server.host.run(" && ".join(advice))
+    server.set_up()
+
+
+def test_missing_zone_hides_no_objection(server):
+    server.add_zones([0])
+    server.host.run("pdnsutil delete-zone z0.example; "
+                    "pdnsutil set-kind example.org primary; "
+                    f"cat /etc/powerdns/pdns.d/* >{CONF}")
+    server.configure("primary=yes", "allow-dnsupdate-from=0.0.0.0/0")
+    server.refusal("(?s)does not exist.*NOTIFY.*activate allow.*the two lines")
+
+
+@pytest.mark.parametrize("kind, ending", [
+    ("native", SUCCESS), ("primary", "Nothing was changed.\n")],
+    ids=["success", "objections"])
+def test_calls_per_zone_do_not_grow(server, kind, ending):
+    server.configure("primary=yes")
+    counts = []
+    for first in 0, 2, 4:
+        server.add_zones((first, first + 1), kind)
+        counts.append(server.count_calls(ending))
+        server.host.run("rm -f /etc/powerdns/pdns.d/ddns-mux.conf; "
+                        "sqlite3 /var/lib/powerdns/pdns.sqlite3 "
+                        "'DELETE FROM domainmetadata; DELETE FROM tsigkeys'")
+    print("calls for 3, 5 and 7 zones:", counts)
+    assert counts[2] - counts[1] == counts[1] - counts[0]
 
 
 def test_key_of_another_site_is_kept(server):
