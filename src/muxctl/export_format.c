@@ -6,8 +6,11 @@
 #include <ctype.h>
 
 #define FIXED_TEXT_MAX 32768 /* bytes, without the zones and the secret */
-/* The bytes for one zone: its name, the key's name twice, and their lines. */
-#define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX)
+/* The bytes for one zone: its name, the key's name twice, their lines, and
+ * Kea's dns-servers, which has up to 13 lines of less than 100 bytes. */
+#define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX + 1300)
+#define KEA_ATTEMPTS 3 /* for each entry of dns-servers */
+#define KEA_OUTAGE_MS 60000 /* how long Kea should retry an update */
 /* A response comes after the deadline if no name server has confirmed the
  * update by then. Knot can delay an update by a second, and a synced update
  * needs several round trips besides. */
@@ -193,6 +196,31 @@ is_reverse(const struct name *zone)
 	       name_is_subdomain(zone, &ip6);
 }
 
+#define KEA_REPEATED \
+	"Kea tries each entry of dns-servers three times. Repeating the " \
+	"entry lets updates survive an outage of about a minute."
+#define KEA_NOT_REPEATED \
+	"The entry in dns-servers is not repeated, because an outage of one " \
+	"zone's name servers would then delay the other zones."
+
+/* Appends the entries of dns-servers. Kea retries only 32 leases at a time, so
+ * it must give up early if one zone can be down while others work. */
+static void
+add_kea_servers(struct sbuf *out, const struct export_data *data)
+{
+	unsigned covered_ms = 0;
+
+	do {
+		sbuf_addf(out, "%s\n        { \"ip-address\": \"",
+		    covered_ms > 0 ? "," : "");
+		add_addrs(out, data, "");
+		sbuf_addf(out, "\", \"port\": %u }",
+		    (unsigned)addr_port(&data->addrs[0]));
+		covered_ms += KEA_ATTEMPTS * export_format_kea_timeout_ms(
+						 data->client_deadline_ms);
+	} while (data->has_same_targets && covered_ms < KEA_OUTAGE_MS);
+}
+
 static void
 add_kea_domains(
     struct sbuf *out, const struct export_data *data, bool of_reverse)
@@ -210,10 +238,9 @@ add_kea_domains(
 		    QUOTING_C, ", ");
 		add_name(
 		    out, "\"key-name\": ", &data->key->name, QUOTING_C, ",\n");
-		sbuf_add(out, "      \"dns-servers\": [ { \"ip-address\": \"");
-		add_addrs(out, data, "");
-		sbuf_addf(out, "\", \"port\": %u } ] }",
-		    (unsigned)addr_port(&data->addrs[0]));
+		sbuf_add(out, "      \"dns-servers\": [");
+		add_kea_servers(out, data);
+		sbuf_add(out, " ] }");
 		separator = ",";
 	}
 	sbuf_add(out, "\n  ] },\n");
@@ -247,6 +274,8 @@ export_format_kea(struct sbuf *out, const struct export_data *data)
 	else
 		sbuf_addf(out, "\"secret\": \"%s\"", data->secret);
 	sbuf_add(out, " }\n  ],\n");
+	sbuf_addf(out, "  \"comment\": \"%s\",\n",
+	    data->has_same_targets ? KEA_REPEATED : KEA_NOT_REPEATED);
 	add_kea_domains(out, data, false);
 	add_kea_domains(out, data, true);
 	sbuf_add(out,

@@ -44,7 +44,7 @@ def follows_also(*numbers):
 def merged(old, part):
     """Edits a file as the text around a fragment says."""
     if part.startswith('"dns-server-timeout"'):
-        timeout, servers = part.splitlines()
+        timeout, servers = part.split("\n", 1)
         assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
     if part.startswith("{ name"):

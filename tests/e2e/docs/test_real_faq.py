@@ -12,7 +12,7 @@ import pytest
 import guide
 import mux
 from guide_site import (D2, D2_CONF, MUX_CONF, bypass, follows, holds, one_site,
-                        with_settings)
+                        with_one_entry, with_settings)
 from guide_site import fixture_base, fixture_site  # noqa: F401
 
 pytestmark = one_site(__name__)
@@ -101,6 +101,8 @@ def test_name_outside_the_zones(site):
 
 
 def test_too_few_servers(site):
+    site.change(D2_CONF, with_one_entry)
+    site.kea.run("ddns-muxctl wait --timeout 50")
     first, second = site.host("pdns-1"), site.host("pdns-2")
     one = dict(name="watch.example.org.", address="192.0.2.84")
     second.stop("pdns")

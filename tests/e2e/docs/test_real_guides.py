@@ -14,9 +14,9 @@ import pytest
 import guide
 from docs import test_real_adopting, test_real_faq, test_real_operations
 from guide_site import (ADDRESSES, BASE, D2, D2_CONF, EXISTING_DHCP, FOLLOWED,
-                        MUX_CONF, Leases, add_server, compare, follows, holds,
-                        merged_into_kea, one_site, quick_start,
-                        set_up, with_long_timeouts, with_settings)
+                        Leases, MUX_CONF, add_server, compare, follows, holds,
+                        merged_into_kea, one_site, quick_start, set_up,
+                        with_long_timeouts, with_one_entry, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT, DhcpClient
@@ -189,6 +189,7 @@ def test_leases_work_with_the_faster_query(site):
 def test_updates_that_kea_has_discarded_can_be_made_up_for(empty_site):
     site = empty_site
     quick_start(site)
+    site.change(D2_CONF, with_one_entry)
     settings, resend, audit, remove = guide.section("CLIENTS 1.4")
     script = site.take(audit).commands[0].script
     laptop, server = site.host("laptop"), site.host("pdns-2")
@@ -288,7 +289,7 @@ def test_dual_stack_host_gets_both_addresses(empty_site):
 
 
 def without_timeout(old):
-    return re.sub('"dns-server-timeout": .*', "", old)
+    return re.sub('"dns-server-timeout": .*', "", with_one_entry(old))
 
 
 def test_kea_default_timeout_is_as_documented(site):

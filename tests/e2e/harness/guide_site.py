@@ -32,7 +32,7 @@ MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2_SECRET = "/etc/kea/ddns.secret"
 D2 = "kea-dhcp-ddns-server"
-UPDATE_TIMEOUT_S = 6  # as long as Kea tries
+UPDATE_TIMEOUT_S = 6  # as long as Kea tries one entry of dns-servers
 
 # Prerequisites of the guides: servers that have the zones but allow no updates
 # by ddns-mux yet, and the installation described in README.
@@ -108,6 +108,11 @@ def with_long_timeouts(path, text):
     if path == MUX_CONF:
         return "client_deadline_ms = 1800; " + text
     return text
+
+
+def with_one_entry(text):
+    """Shortens Kea's dns-servers, for a test that waits until Kea gives up."""
+    return re.sub(r',\s+{ "ip-address": .*? }', "", text)
 
 
 def with_local_hooks(text):

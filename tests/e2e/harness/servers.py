@@ -702,7 +702,7 @@ class KeaD2(Server):
     def __init__(self, directory, key, dns_port, timeout_ms=20000,
                  dns_host=HOST, digest_bits=0):
         super().__init__(directory)
-        self.key = key
+        self.key, self.other_keys = key, ()
         self.digest_bits = digest_bits  # MAC length; 0: not truncated
         self.dns_server = (dns_host, dns_port)
         self.timeout_ms = timeout_ms
@@ -713,19 +713,24 @@ class KeaD2(Server):
         return {"name": zone, "key-name": self.key.name,
                 "dns-servers": [{"ip-address": host, "port": port}]}
 
+    def domains(self):
+        return {"forward-ddns": {"ddns-domains": [self.domain(FORWARD)]},
+                "reverse-ddns": {"ddns-domains": [self.domain(REVERSE4),
+                                                  self.domain(REVERSE6)]}}
+
     def configure(self):
         settings = {
             "ip-address": HOST,
             "port": self.port,
             "dns-server-timeout": self.timeout_ms,
-            "tsig-keys": [{"name": self.key.name,
-                           "algorithm": self.key.algorithm.upper(),
+            "tsig-keys": [{"name": key.name,
+                           "algorithm": key.algorithm.upper(),
                            "digest-bits": self.digest_bits,
-                           **kea_secret(key_text(self.key)["secret"],
-                                        self.dir / "secret", write_secret)}],
-            "forward-ddns": {"ddns-domains": [self.domain(FORWARD)]},
-            "reverse-ddns": {"ddns-domains": [self.domain(REVERSE4),
-                                              self.domain(REVERSE6)]},
+                           **kea_secret(key_text(key)["secret"],
+                                        self.dir / f"{key.name}secret",
+                                        write_secret)}
+                          for key in (self.key, *self.other_keys)],
+            **self.domains(),
             "loggers": [{
                 "name": "kea-dhcp-ddns", "severity": "DEBUG",
                 "debuglevel": 0,
@@ -779,6 +784,23 @@ class KeaD2(Server):
 
     def remove(self, client, fqdn, address):
         return self.exchange("remove", client, fqdn, address)
+
+
+class ExportedKeaD2(KeaD2):
+    """With the timeout and the domains that "ddns-muxctl export kea" prints.
+    change(list) replaces each dns-servers, and may refer to other_keys."""
+
+    def __init__(self, directory, key, daemon, change=list, other_keys=()):
+        self.exported = json.loads(daemon.ctl("export", "kea"))["DhcpDdns"]
+        super().__init__(directory, key, None,
+                         self.exported["dns-server-timeout"])
+        self.change, self.other_keys = change, other_keys
+
+    def domains(self):
+        return {side: {"ddns-domains": [
+            domain | {"dns-servers": self.change(domain["dns-servers"])}
+            for domain in self.exported[side]["ddns-domains"]]}
+            for side in super().domains()}
 
 
 class Updater(NamedTuple):
