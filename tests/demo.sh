@@ -3,6 +3,7 @@
 # Runs ddns-mux in front of two PowerDNS servers on loopback.  Stops one server,
 # sends an update, restarts the server, then wipes it, and shows it back in sync
 # both times.  Then edits the other server directly, and shows the edit on both.
+# Finally stops ddns-mux, and shows that Kea loses no lease meanwhile.
 # Installs missing packages, and builds in ./build-demo, or in ./$DEMO_BUILD.
 #
 #	sh tests/demo.sh [--once] [--port number]
@@ -435,6 +436,53 @@ edit_directly()
 	}
 }
 
+# Starts kea-dhcp-ddns with the exported configuration, on a free port.  It runs
+# as a copy, because AppArmor denies the original access to $work.
+start_kea()
+{
+	case $(kea-dhcp-ddns -v) in
+	2.[0-4].*) set -- ;;
+	*) set -- --secret-file "$work/kea.secret" ;;
+	esac
+	kea_port=$(free_port)
+	"$build/ddns-muxctl" -f "$work/ddns-mux.conf" export kea "$@" \
+	    2>"$work/export.log" >"$work/exported.conf" ||
+	    fail "$(cat "$work/export.log")"
+	sed "s/: 53001,/: $kea_port,/" "$work/exported.conf" >"$work/kea.conf"
+	install "$(command -v kea-dhcp-ddns)" "$build"
+	start kea env KEA_PIDFILE_DIR="$work" KEA_LOCKFILE_DIR="$work" \
+	    "$build/kea-dhcp-ddns" -c "$work/kea.conf"
+	kea=$started
+	wait_for Kea "$kea" "$work/kea.log" is_kea_listening
+}
+
+is_kea_listening()
+{
+	grep -q ":$(printf %04X "$kea_port") " /proc/net/udp
+}
+
+# has_kea_logged count pattern
+has_kea_logged()
+{
+	[ "$(grep -c "$2" "$work/kea.log")" -ge "$1" ]
+}
+
+# send_lease label address: sends what Kea's DHCP server sends for a new lease.
+send_lease()
+{
+	echo "Kea: a lease of $2 for $1.$zone"
+	/usr/bin/python3 -I - <<-EOF
+	import json, socket
+	text = json.dumps({
+	    "change-type": 0, "forward-change": True, "reverse-change": False,
+	    "fqdn": "$1.$zone.", "ip-address": "$2", "dhcid": "000101" + "AB" * 32,
+	    "lease-expires-on": "20371231235959", "lease-length": 300,
+	    "use-conflict-resolution": True}).encode()
+	socket.socket(type=socket.SOCK_DGRAM).sendto(
+	    len(text).to_bytes(2, "big") + text, ("$host", $kea_port))
+	EOF
+}
+
 heading "installing missing packages"
 sh "$top/tests/install.sh" build demo
 PATH=$PATH:/usr/sbin:/sbin
@@ -506,10 +554,25 @@ wait_for "the problem in the status" "$mux" "$work/ddns-mux.log" has_problem
 grep -q "taken by a static record" "$work/lookup.txt" ||
     fail "lookup did not find the cause"
 
+next_screen "8. ddns-mux is stopped; Kea retries for about a minute"
+start_kea
+stop "$mux"
+send_lease laptop 192.0.2.100
+for attempt in 1 2 3 4; do
+	wait_for "Kea's timeout" "$kea" "$work/kea.log" \
+	    has_kea_logged "$attempt" DHCP_DDNS_FORWARD_ADD_
+	echo "Kea: no response to attempt $attempt"
+done
+echo "ddns-mux is started again."
+start_mux
+wait_for "the lease" "$kea" "$work/kea.log" has_kea_logged 1 ADD_SUCCEEDED
+show_in_sync 4
+
 next_screen "The demo has succeeded"
 cat <<EOF
 Two servers without a shared database ended with the same records, after an
 outage, a wiped disk, and an edit by hand.  A static name stayed protected.
+A lease survived an outage of ddns-mux itself.
 To set up your own site, see the quick start in README.
 EOF
 [ -z "$once" ] || exit 0

@@ -31,6 +31,7 @@ demo	python3	/usr/bin/python[3]
 demo	pdns-server	pdns_server
 demo	pdns-backend-sqlite3	/usr/lib*/pdns/*sqlite3* /usr/lib/*/pdns/*sqlite3*
 demo	sqlite3	sqlite3
+demo	kea-dhcp-ddns-server	kea-dhcp-ddns
 
 unit	libcmocka-dev	pc:cmocka
 unit	python3-dnspython	py:dns
@@ -52,7 +53,6 @@ e2e	bind9	named
 e2e	knot	knotd
 e2e	knot-keymgr?	keymgr
 e2e	knot-dnsutils	knsupdate
-e2e	kea-dhcp-ddns-server	kea-dhcp-ddns
 e2e	kea-dhcp4-server	kea-dhcp4
 e2e	kea-dhcp6-server	kea-dhcp6
 e2e	socat	socat
