@@ -11,8 +11,8 @@ import pytest
 
 import guide
 import lived_in
-from guide_site import (MUX_CONF, ZONES, Leases, compare, follows,
-                        one_more_target, steps_to_add)
+from guide_site import (ADDRESSES, D2, D2_CONF, MUX_CONF, ZONES, Leases,
+                        compare, follows, one_more_target, steps_to_add)
 from guide_site import fixture_empty_site  # noqa: F401
 from hosts import LIMIT
 from lived_in import (DRIFTED, KEYS, NEW, NS1, NS2, NS3, SECONDARY, SECRETS,
@@ -534,3 +534,102 @@ def test_old_key_of_kea_is_removed_from_the_server(empty_site, program, number):
     eventually(lambda: rights(site, OTHERS),
                {right for right in before if right[1:3] != ("ns1", "dhcp.")})
     assert site.lease() == "ADD_SUCCEEDED"
+
+
+# A Kea without a key
+
+BIND_BY_ADDRESS = f"allow-update {{ {ADDRESSES['kea']}; }};"
+KNOT_BY_ADDRESS = (f"  - id: kea\n    address: {ADDRESSES['kea']}\n"
+                   "    action: update\n")
+
+
+def replace_in(site, path, pattern, new, host="ns1"):
+    site.edit(path, functools.partial(re.sub, pattern, new), host)
+
+
+def start_without_key(site, program):
+    """Starts Kea, and an ns1 that allows its updates by address."""
+    ns1 = site.host("ns1", program)
+    lived_in.START[program](ns1, lived_in.PRIMARY)
+    for path, pattern in KEY_REMOVALS[program].items():
+        replace_in(site, path, pattern, "")
+    if program == "pdns":
+        ns1.run("pdnsutil delete-tsig-key dhcp")
+        for zone in ZONES:
+            ns1.run(f"pdnsutil set-meta {zone} TSIG-ALLOW-DNSUPDATE")
+    elif program == "bind":
+        replace_in(site, BIND_CONF, "(update-policy|allow-update).*",
+                   BIND_BY_ADDRESS)
+    else:
+        replace_in(site, KNOT_CONF, "acl:\n", "acl:\n" + KNOT_BY_ADDRESS)
+        replace_in(site, KNOT_CONF, r"\[ web", "[ kea, web")
+        # NOTIFY to the absent secondaries would block updates for seconds.
+        replace_in(site, KNOT_CONF, "    notify: .*", "")
+    ns1.restart(*ns1.running)
+    lived_in.start_kea(site.kea)
+    replace_in(site, D2_CONF, r'"key-name": "dhcp",|"tsig-keys": \[.*?\],', "",
+               "kea")
+    site.kea.restart(D2)
+
+
+def with_key(old, part):
+    """Merges a fragment of ADOPTING 1.1."""
+    if not part.startswith('"key-name"'):
+        return part + old.replace("[ kea, web", "[ kea, web, dhcp")
+    name, keys = part.split("\n", 1)
+    return old.replace('"dns-servers"', name + '"dns-servers"').replace(
+        '"forward-ddns"', keys + '"forward-ddns"')
+
+
+@pytest.mark.parametrize("program, number", zip(KEY_REMOVALS,
+                                                ("3.1", "3.2", "3.3")))
+@follows("ADOPTING 1.1")
+def test_kea_gets_a_key_without_losing_a_lease(empty_site, program, number):
+    site = empty_site
+    start_without_key(site, program)
+    generate, *imports, part, signal, require = map(
+        site.take, guide.section("ADOPTING 1.1"))
+    site.do(generate)
+    changes = {"SECRET==": site.secret("../../root/dhcp.key"), "wpad, ": ""}
+
+    def check(step):
+        """Leases succeed that were sent after this step."""
+        count = leases.sent + LEASES_IN_FLIGHT
+        wait_until(lambda: len(leases.results()) > count, LIMIT, "more leases")
+        leases.check(step)
+
+    def do(block, edit=with_key):
+        site.mark()
+        is_quiet = re.search("export powerdns|pdnsutil", block.text)
+        with leases.paused() if is_quiet else contextlib.nullcontext():
+            site.do(guide.renamed(block, **changes), edit)
+        if "kill -HUP" in block.text:
+            site.wait_log("DCTL_CONFIG_COMPLETE")
+        check(block.text)
+
+    def reload():
+        if program != "pdns":
+            do(guide.section(f"ADOPTING {number}")[-1])
+
+    with Leases(site, LEASE_INTERVAL_S, LEASES_IN_FLIGHT) as leases:
+        do(dict(zip(KEY_REMOVALS, imports))[program])
+        reload()
+        do(part)
+        do(signal)
+        if program == "pdns":
+            do(require)
+        elif program == "bind":
+            replace_in(site, BIND_CONF, ADDRESSES["kea"], "key dhcp")
+        else:
+            replace_in(site, KNOT_CONF, f"{KNOT_BY_ADDRESS}|kea, ", "")
+        reload()
+        with site.kea.as_origin():
+            assert not any(lived_in.is_allowed(
+                NS1, lived_in.requests(zone)["update"]) for zone in ZONES)
+        # The first two blocks of section 2 would create the key file.
+        for block in (*guide.section("ADOPTING 2")[2:],
+                      *guide.section(f"ADOPTING {number}"),
+                      *guide.section("ADOPTING 4")):
+            do(block, merged)
+        site.wait_log("... update ... key=dhcp. ...")
+    assert {leases.lease(n)[0] for n in range(leases.sent)} <= owners(site, NS1)
