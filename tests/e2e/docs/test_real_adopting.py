@@ -54,6 +54,13 @@ def merged(old, part):
         return old.replace("sources =", part + "sources =")
     if part.startswith("type primary"):
         return old.replace(lived_in.BIND_SECONDARY, part, len(ZONES))
+    if part.startswith("dnssec-policy"):
+        head = 'zone "example.org" {\n'
+        return old.replace(head, head + part)
+    if part.startswith("policy:"):
+        policy, head, body = re.split(r"zone:\n(.*\n)", part)
+        return old.replace(head, head + body).replace(
+            "zone:\n", policy + "zone:\n")
     include = part.splitlines(keepends=True)[0]
     if include.startswith("include:"):
         for head, body in re.findall(r"(.*domain: .*\n)(.*\n)", part):
@@ -64,6 +71,14 @@ def merged(old, part):
     for head, body in re.findall(r"(?ms)^(zone .*?\n)(.*?)^};", part):
         old = old.replace(head, head + body)
     return include + old
+
+
+def steps_for_ns2(number):
+    """Returns the blocks of section 3.2 or 3.3 without the clients of ns1."""
+    export, part, reload = (guide.renamed(block, ns1="ns2") for block
+                            in guide.section(f"ADOPTING {number}"))
+    return export, part._replace(text=re.sub(
+        r"\w+ (dhcp|web)\b.*?;|, web, wpad, dhcp", "", part.text)), reload
 
 
 def assert_no_alarm(site):
@@ -125,14 +140,11 @@ class Adoption:
             self.check_rights(block)
 
     def repeat_for_ns2(self, number, promote=lambda: None):
-        """Repeats a section without the clients of ns1. promote() makes the
-        other changes of the file."""
-        export, part, reload = (guide.renamed(block, ns1="ns2") for block
-                                in guide.section(f"ADOPTING {number}"))
+        """Repeats a section. promote() makes the other changes of the file."""
+        export, part, reload = steps_for_ns2(number)
         self.list_ns2()
         self.do(export)
-        self.do(part._replace(text=re.sub(
-            r"\w+ (dhcp|web)\b.*?;|, web, wpad, dhcp", "", part.text)))
+        self.do(part)
         promote()
         self.do(reload)
 
@@ -253,38 +265,19 @@ def comparing_rights_of_kea(site, gained=()):
     assert lived_in.rights_of_kea(site, MUX, "after") == before | set(gained)
 
 
-def assert_validates(site, name):
-    """ns2 responds with signatures that the key of ns1 validates."""
-    *numbers, key = site.kea.run(
-        f"dig +short @{NS1} example.org DNSKEY | grep ^{KSK_FLAGS}"
-    ).strip().split(maxsplit=3)
-    site.kea.write("/root/anchor", "trust-anchors { example.org static-key "
-                   f'{" ".join(numbers)} "{key}"; }};')
-    for owner in name, "absent.example.org":
-        assert "fully validated" in site.kea.run(
-            f"delv -a anchor +root=example.org @{NS2} {owner}")
-
-
-@follows_also("3.1", "5.1", "5.4", "6.1", "6.2")
+@follows_also("3.1", "5.1", "6.1", "6.2")
 def test_powerdns_site_keeps_working(empty_site):
     site = empty_site
-    lived_in.populate(site, "pdns", SECONDARY, lived_in.sign_powerdns)
+    lived_in.populate(site, "pdns", SECONDARY)
     with adopting(site) as adoption:
         adoption.switch("3.1")
         adoption.list_ns2()
         adoption.wait_for_leases(NS2)  # and for the last direct change
-        adoption.follow("5.1", "5.4")
-        name, _ = adoption.leases.lease(adoption.leases.sent)
+        adoption.follow("5.1")
         adoption.add_ns2()
-        assert_validates(site, name)
         adoption.follow("6.1")
-        permissions, secondary = guide.section("ADOPTING 6.2")
-        adoption.do(permissions)
-        site.host("ns2").run("pdnsutil disable-dnssec example.org")
-        adoption.do(secondary)
-        name, _ = adoption.leases.lease(adoption.leases.sent)
+        adoption.follow("6.2")
         adoption.check_backed_out()
-        assert_validates(site, name)
 
 
 @follows_also("3.2", "5.2", "6.1", "6.3")
@@ -320,23 +313,6 @@ def test_knot_site_keeps_working(empty_site):
         adoption.undo_edits(KNOT_CONF, "knotc reload")
         adoption.follow("6.4")
         adoption.check_backed_out()
-
-
-@follows_also("5.5")
-def test_signed_zone_validates_on_a_promoted_knot(empty_site):
-    site = empty_site
-    lived_in.populate(site, "knot", SECONDARY, lived_in.sign_knot)
-    with adopting(site) as adoption:
-        adoption.switch("3.3")
-        adoption.promote_knot()
-        site.edit(KNOT_CONF, lambda old: old.replace(
-            "manual: off", "manual: on"), "ns1")
-        site.host("ns1").run("knotc reload")
-        adoption.follow("5.5")
-        lived_in.sign_knot(site.host("ns2"), manual="on")
-        name, _ = adoption.leases.lease(adoption.leases.sent)
-        adoption.add_ns2()
-    assert_validates(site, name)
 
 
 def add_lua_rule(site, after="function updatepolicy(input)\n"):
@@ -633,3 +609,178 @@ def test_kea_gets_a_key_without_losing_a_lease(empty_site, program, number):
             do(block, merged)
         site.wait_log("... update ... key=dhcp. ...")
     assert {leases.lease(n)[0] for n in range(leases.sent)} <= owners(site, NS1)
+
+
+# Signed zones
+
+(PDNS_SIGN, BIND_POLICY, BIND_RELOAD, KNOT_POLICY, KNOT_RELOAD, PDNS_COPY,
+ BIND_COPY, KNOT_COPY, PDNS_TURN_ON) = guide.section("MAINTENANCE 2.3")
+
+
+class Signing:
+    """Follows the recipes for a signed zone. A subclass has the blocks of one
+    program: `sign`, `copy` and `turn_on` are the steps of MAINTENANCE 2.3, and
+    `allow` lets ddns-mux update ns2."""
+
+    def __init__(self, site):
+        self.site, self.previous = site, "www.example.org."
+        # The other programs' blocks are left to their own runs of the test.
+        site.undone = [*self.sign, *self.copy]
+
+    def do(self, *blocks):
+        follow_blocks(self.site, blocks)
+
+    def sign_ns1(self):
+        """Signs the zone, and saves its key as the trust anchor."""
+        self.do(*self.sign)
+        query = (f"dig +short +nosplit @{NS1} example.org DNSKEY | "
+                 f"grep ^{KSK_FLAGS}")
+        eventually(lambda: self.site.kea.shell(query).returncode, 0)
+        *numbers, key = self.site.kea.run(query).split()
+        self.site.kea.write(
+            "/root/anchor", "trust-anchors { example.org static-key "
+            f'{" ".join(numbers)} "{key}"; }};')
+
+    def stop_rollovers(self):
+        """Only Knot has automatic rollovers by default."""
+
+    def reinstall_ns2(self):
+        self.site.discard("ns2")
+        self.site.host("ns1").run("ip neighbour flush all")
+        lived_in.START[self.program](self.site.host("ns2", self.program), NEW)
+
+    def check(self, addresses=(NS1, NS2, NS3)):
+        """A new lease, an older name and a denial validate on each server."""
+        name = f"signed-{self.site.number}.example.org."
+        assert self.site.lease(name=name) == "ADD_SUCCEEDED"
+        for address in addresses:
+            # A query that comes too early would stay in the cache of PowerDNS.
+            eventually(lambda a=address: name in owners(self.site, a), True)
+            eventually(
+                functools.partial(self.verdicts, address, name, self.previous,
+                                  f"absent.{name}"),
+                ["fully validated", "fully validated",
+                 "negative response, fully validated"])
+        self.previous = name
+
+    def verdicts(self, address, *names):
+        return re.findall(r"(?m)^; (.*validated)$", self.site.kea.shell(
+            "\n".join(f"delv -a anchor +root=example.org @{address} {name}"
+                      for name in names)).stdout)
+
+
+class PowerDnsSigning(Signing):
+    program, first_server = "pdns", "3.1"
+    sign, copy, turn_on = [PDNS_SIGN], [PDNS_COPY], [PDNS_TURN_ON]
+    allow = [NS2_EXPORT]
+    turn_on_and_allow = turn_on + allow
+
+    def promote(self):
+        self.do(*guide.section("ADOPTING 5.1"), *self.turn_on)
+
+    def demote(self):
+        permissions, secondary = guide.section("ADOPTING 6.2")
+        self.do(permissions)
+        self.site.host("ns2").run("pdnsutil disable-dnssec example.org")
+        self.do(secondary)
+
+
+class BindSigning(Signing):
+    program, first_server = "bind", "3.2"
+    sign, copy = [BIND_POLICY, BIND_RELOAD], [BIND_COPY]
+    turn_on = [guide.renamed(block, ns1="ns2") for block in sign]
+    allow = steps_for_ns2(first_server)
+    turn_on_and_allow = [turn_on[0], *allow]
+
+    def promote(self):
+        """ns2 must have a journal, on which inline signing would fail."""
+        self.site.host("ns2").run("test -s /var/lib/bind/example.org.zone.jnl "
+                                  f"&& cp {BIND_CONF} before")
+        self.do(*guide.section("ADOPTING 5.2"), *self.turn_on_and_allow)
+
+    def demote(self):
+        self.site.host("ns2").run(f"cp before {BIND_CONF} && rndc reconfig")
+        follow(self.site, "6.3")
+
+
+class InlineBindSigning(BindSigning):
+    """ns1 signs inline, as BIND 9.20 does by default."""
+
+    sign = [guide.renamed(block, **{"signing no": "signing yes"})
+            for block in BindSigning.sign]
+
+
+class KnotSigning(Signing):
+    program, first_server = "knot", "3.3"
+    sign, copy = [KNOT_POLICY, KNOT_RELOAD], [KNOT_COPY]
+    turn_on = [guide.renamed(block, ns1="ns2", off="on") for block in sign]
+    allow = steps_for_ns2(first_server)
+    turn_on_and_allow = [*turn_on, *allow]
+
+    def stop_rollovers(self):
+        self.site.edit(KNOT_CONF, lambda old: old.replace(
+            "manual: off", "manual: on"), "ns1")
+        self.site.host("ns1").run("knotc reload")
+
+    def promote(self):
+        self.site.host("ns2").run(f"cp {KNOT_CONF} before")
+        self.site.edit(KNOT_CONF, lambda old: old.replace(
+            lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2")
+        self.do(self.turn_on[0], *self.allow)
+
+    def demote(self):
+        self.site.host("ns2").run(f"cp before {KNOT_CONF} && knotc reload")
+        follow(self.site, "6.4")
+
+
+@pytest.mark.parametrize(
+    "kind", [PowerDnsSigning, InlineBindSigning, KnotSigning])
+@follows()
+def test_signed_zone_validates_after_promoting_and_backing_out(
+        empty_site, kind):
+    site, steps = empty_site, kind(empty_site)
+    lived_in.populate(site, kind.program, SECONDARY, lambda _: steps.sign_ns1())
+    follow(site, "2", kind.first_server, "4")
+    steps.stop_rollovers()
+    steps.do(*kind.copy, NS2_KEY, NS2_ENTRY)
+    steps.check()  # which makes ns2 transfer the zone while it has the keys
+    steps.promote()
+    steps.check([NS1])  # a lease that ns2 misses
+    steps.do(NS2_RELOAD)
+    steps.check()
+    compare(site)
+    assert_no_alarm(site)
+    follow(site, "6.1")
+    steps.demote()
+    steps.check()
+
+
+@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning, KnotSigning])
+@follows("MAINTENANCE 2.3")
+def test_zone_validates_after_signing_replacing_and_adding(empty_site, kind):
+    site, steps = empty_site, kind(empty_site)
+    lived_in.populate(site, kind.program, NEW)
+    follow(site, "2", kind.first_server, "4")
+    assert site.lease() == "ADD_SUCCEEDED"  # as at the end of ADOPTING 4
+    without_ns2 = site.kea.run(f"cat {MUX_CONF}")
+    steps.do(NS2_KEY, NS2_ENTRY, *kind.allow, NS2_RELOAD)
+
+    steps.sign_ns1()
+    steps.stop_rollovers()
+    steps.do(*kind.copy, *kind.turn_on)
+    steps.check()
+
+    steps.reinstall_ns2()
+    fill = guide.renamed(*guide.section("MAINTENANCE 1.3"), **{"pdns-2": "ns2"})
+    steps.do(*kind.copy, *kind.turn_on_and_allow,
+             fill._replace(commands=fill.commands[1:]))  # without the export
+    steps.check()
+
+    site.kea.write(MUX_CONF, without_ns2)
+    steps.do(guide.renamed(guide.section("MAINTENANCE 1.5")[-1],
+                           **{"pdns-3": "ns2"}))
+    steps.reinstall_ns2()
+    steps.do(*kind.copy, NS2_KEY, NS2_ENTRY, *kind.turn_on_and_allow,
+             NS2_RELOAD)
+    steps.check()
+    compare(site)

@@ -267,24 +267,12 @@ def deploy_zone_files(site):
 
 
 @one_site(__name__)
-@follows("EVERYDAY 5", "MAINTENANCE 2.3", "MAINTENANCE 2.4")
-def test_zone_is_added_deployed_and_signed(site):
-    """Both servers' answers validate with the key of the first."""
+@follows("EVERYDAY 5", "MAINTENANCE 2.4")
+def test_zone_is_added_and_deployed(site):
     site.follow("EVERYDAY 5", with_settings)
     site.wait_log("DCTL_CONFIG_COMPLETE")
     assert holders(site, add(site, "plain", zone="example.com")) == SERVERS
     deploy_zone_files(site)
-    site.follow("MAINTENANCE 2.3")
-    site.follow("MAINTENANCE 1.1")
-    name = add(site, "signed", zone="example.com")
-    *numbers, key = site.kea.run(
-        "dig +short +nosplit @192.0.2.1 example.com DNSKEY").split()
-    site.kea.write("/root/anchor", "trust-anchors { example.com static-key "
-                   f'{" ".join(numbers)} "{key}"; }};\n')
-    for server in SERVERS:
-        assert "; fully validated" in site.kea.run(
-            f"delv -a /root/anchor +root=example.com "
-            f"@{site.host(server).address} {name}")
 
 
 @follows("MAINTENANCE 2.5")

@@ -74,11 +74,6 @@ def start_powerdns(host, role):
     host.start("pdns")
 
 
-def sign_powerdns(host):
-    host.run("pdnsutil secure-zone example.org")
-    host.restart("pdns")
-
-
 def freeze_serials(host):
     """Makes updates leave the serials of PowerDNS as they are."""
     for zone in ZONES:
@@ -123,6 +118,7 @@ BIND_SECONDARY = f"type secondary; primaries {{ {NS1} key transfer; }};"
 def start_bind(host, role):
     host.write("/etc/bind/named.conf.options", """options {
         directory "/var/lib/bind"; recursion no; dnssec-validation no;
+        key-directory "/var/cache/bind"; max-ixfr-ratio unlimited;
         notify explicit; notify-delay 0; allow-transfer { key transfer; };
     };""" + "".join(
         f'key {name} {{ algorithm hmac-sha256; secret "{secret}"; }};\n'
@@ -183,16 +179,6 @@ def start_knot(host, role):
     host.write("/etc/knot/knot.conf", text)
     write_zones(host, role, "/var/lib/knot")
     host.start("knot")
-
-
-def sign_knot(host, manual="off"):
-    """Signs example.org, with automatic or manual key management."""
-    text = host.run("cat /etc/knot/knot.conf").replace(
-        "zone:\n", f"policy:\n  - id: site\n    manual: {manual}\nzone:\n")
-    domain = "  - domain: example.org\n"
-    host.write("/etc/knot/knot.conf", text.replace(
-        domain, f"{domain}    dnssec-signing: on\n    dnssec-policy: site\n"))
-    host.run("knotc reload && knotc -b zone-sign example.org")
 
 
 START = {"pdns": start_powerdns, "bind": start_bind, "knot": start_knot}
