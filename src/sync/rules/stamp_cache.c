@@ -56,7 +56,7 @@ stamp_cache_store(
 
 bool
 stamp_cache_has_newer(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t converged_us)
+    struct stamp_cache *cache, const struct txn *txn, uint64_t since_us)
 {
 	const struct txn_name *name;
 	size_t i;
@@ -71,7 +71,7 @@ stamp_cache_has_newer(
 		 * make updates of the name fail in every later outage.
 		 * Test: test_remembered_versions, "converged since".
 		 */
-		if (entry->id != id || entry->at_us < converged_us)
+		if (entry->id != id || entry->at_us < since_us)
 			continue;
 		/*
 		 * B misses updates of two types, and gets only the later one

@@ -30,8 +30,8 @@ void stamp_cache_store(
     struct stamp_cache *cache, const struct txn *txn, uint64_t now_us);
 /* Returns whether a stored version of one of the update's names is higher than
  * those that txn_find_holders() has found. Ignores the entries that were stored
- * before converged_us, when all targets were last known to be equal. */
+ * before since_us, such as the time at which all targets were last equal. */
 bool stamp_cache_has_newer(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t converged_us);
+    struct stamp_cache *cache, const struct txn *txn, uint64_t since_us);
 
 #endif

@@ -546,7 +546,7 @@ end_read(struct updater *updater, struct update *update)
 	view.may_wait =
 	    update->fanout.strategy == CONFIRM_AVAILABLE &&
 	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
-	view.is_stale = updater_miss_is_stale(updater, update);
+	updater_miss_recall(updater, update, &view);
 	step = txn_after_read(txn, &view);
 	txn->suspects = step.suspects;
 	/*

@@ -78,9 +78,10 @@ void updater_miss_note_write(
  * txn_view.is_stale. */
 void updater_miss_remember(
     struct updater *updater, const struct update *update);
-/* Returns txn_view.is_stale for a read that has ended. */
-bool updater_miss_is_stale(
-    const struct updater *updater, const struct update *update);
+/* Compares a finished read with the remembered versions, and sets
+ * view->is_stale and view->may_lag. */
+void updater_miss_recall(const struct updater *updater,
+    const struct update *update, struct txn_view *view);
 /* Returns whether a decided update can be released: all its targets have
  * finished, and any hint would be in the order of its names. */
 bool updater_miss_is_settled(const struct update *update);

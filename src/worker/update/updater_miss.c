@@ -133,10 +133,13 @@ updater_miss_remember(struct updater *updater, const struct update *update)
 		    updater->setup.stamp_cache, &update->txn, mono_us());
 }
 
-bool
-updater_miss_is_stale(
-    const struct updater *updater, const struct update *update)
+void
+updater_miss_recall(const struct updater *updater, const struct update *update,
+    struct txn_view *view)
 {
+	struct stamp_cache *cache = updater->setup.stamp_cache;
+	uint64_t recent_us =
+	    updater->now_us - mono_min(updater->now_us, LAG_US);
 	/*
 	 * Count hints too. Suppose that only A has an update, and does not
 	 * serve it yet. B would give the name to a second client.
@@ -146,9 +149,11 @@ updater_miss_is_stale(
 	    update->txn.missing | (update->hinted & updater->enabled);
 
 	/* Ignore a version that nothing can supply, as after a restore. */
-	return !targets_is_empty(suppliers) &&
-	       stamp_cache_has_newer(updater->setup.stamp_cache, &update->txn,
-		   sync_converged_us(update->zone));
+	view->is_stale = !targets_is_empty(suppliers) &&
+			 stamp_cache_has_newer(cache, &update->txn,
+			     sync_converged_us(update->zone));
+	view->may_lag = view->is_stale &&
+			stamp_cache_has_newer(cache, &update->txn, recent_us);
 }
 
 bool

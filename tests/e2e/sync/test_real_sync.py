@@ -119,6 +119,15 @@ def test_lag_of_inline_signing_is_no_missed_update(rig):
     rig.verify(daemon)
 
 
+def test_lag_of_inline_signing_fails_no_update_in_an_outage(rig):
+    daemon, _, other = rig.start("inline-bind", "bind")
+    with daemon.without(other):
+        for name in (f"h{n}" for n in range(40)):
+            for step in claim, release:
+                assert daemon.send(*step(name, name)) == "NOERROR"
+    rig.verify(daemon)
+
+
 def test_long_txt_string_loaded_by_pdnsutil_is_repaired(rig):
     for server in rig.add("pdns"), rig.add("pdns"):
         server.add_record("key", "TXT", f'"{"x" * 300}"')

@@ -7,6 +7,7 @@
 
 #define UPDATES_MAX 8
 #define DEADLINE_US TIMEOUT_US
+#define LAG_US 1000000
 #define GRACE_US (DEADLINE_US / 2)
 
 enum { A, B, C };
@@ -492,8 +493,8 @@ test_lagging_target_needs_no_pass(void **state)
 		uint64_t age_us;
 		bool is_ours, needs_pass;
 	} rows[] = {
-	    {"just applied", 999999, true, false},
-	    {"applied earlier", 1000000, true, true},
+	    {"just applied", LAG_US - 1, true, false},
+	    {"applied earlier", LAG_US, true, true},
 	    {"written by another mux", 0, false, true},
 	};
 	const struct row *row;
@@ -553,7 +554,24 @@ test_lagging_holder_does_not_hide_a_hinted_version(void **state)
 	submit_and_read();
 	answer_update(A, applied);
 	answer_update(B, timed_out);
-	assert_true(has_rcode(submit_and_read(), RCODE_SERVFAIL));
+	assert_int_equal(submit_and_read()->state, UPDATE_DELAYED);
+}
+
+static void
+test_update_waits_for_a_lagging_holder(void **state)
+{
+	struct update *update;
+	struct stamp written;
+
+	(void)state;
+	usable = targets_only(A);
+	written = submit_and_read()->txn.names->stamp;
+	answer_update(A, applied);
+	update = submit_and_read();
+	assert_int_equal(update->state, UPDATE_DELAYED);
+	run_after(update->delay_end_us - now_us);
+	answer_read(A, written);
+	assert_int_equal(update->state, UPDATE_WRITING);
 }
 
 static void
@@ -611,6 +629,7 @@ test_version_is_remembered_after_a_retry(void **state)
 	assert_int_equal(submit(ADD)->state, UPDATE_COALESCED);
 	answer_update(A, applied);
 	usable = targets_only(B);
+	run_after(2 * LAG_US);
 	assert_int_equal(submit_and_read()->cause, STAT_SYNC_STALE);
 }
 
@@ -670,6 +689,7 @@ main(void)
 	    TEST(test_read_notes_the_slow_targets),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
 	    TEST(test_lagging_holder_does_not_hide_a_hinted_version),
+	    TEST(test_update_waits_for_a_lagging_holder),
 	    TEST(test_refused_version_is_not_remembered),
 	    TEST(test_differing_rejections_end_a_replacement),
 	};
