@@ -237,7 +237,7 @@ class Mux:
             # A child that inherited the file open for writing would cause
             # ETXTBSY, so this process does not write it.
             subprocess.run(["install", "-m", "755", built, program], check=True)
-        if "probe" in words or "export" in words:
+        if {"probe", "export", "lookup", "compare", "sync"} & set(words):
             return [program, "-f", self.file, *words]
         return [program, "-s", self.socket, *words]
 
