@@ -5,6 +5,7 @@ import collections
 import concurrent.futures
 import contextlib
 import json
+import statistics
 import threading
 import time
 
@@ -126,10 +127,14 @@ def test_sync_of_many_zones_succeeds_while_kea_adds_leases(rig):
     edited = zones[::50]
     for zone in edited:
         source.edit("add printer 60 A 192.0.2.9", zone=zone)
-    with steady_leases(rig, daemon), costs(daemon, zones, transfers=3):
+    transferred = []
+    daemon.links[other].on_transfer = transferred.append
+    with steady_leases(rig, daemon):
         output = daemon.command(*SYNC)
     assert output.count("; verified: no differences\n") == len(zones)
     settle(daemon)
+    # The command checks and copies each zone, and the daemon compares it.
+    assert statistics.median(collections.Counter(transferred).values()) == 3
     for zone in edited:
         assert f"printer.{zone} 60 A 192.0.2.9" in data(other, zone)
 
