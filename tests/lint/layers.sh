@@ -107,7 +107,8 @@ libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|__assert_fail"
 libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
 ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z_]+|base64_encode|siphash'
-ours="$ours|conf_is_sync_metadata|conf_(find_client|zone_targets)|zone_set_find"
+ours="$ours|conf_is_sync_metadata|conf_is_metadata_of"
+ours="$ours|conf_find_client|conf_zone_targets|zone_set_find"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 allocating='malloc|calloc|realloc|free|qsort'

@@ -158,9 +158,16 @@ bool
 conf_is_sync_metadata(const struct conf *conf, const struct name *name)
 {
 	const struct name *zone = zone_set_find(&conf->sync_zones, name);
+
+	return zone != NULL && conf_is_metadata_of(zone, name);
+}
+
+bool
+conf_is_metadata_of(const struct name *zone, const struct name *name)
+{
 	struct name marker = {.data = CONF_SYNC_LABEL};
 
-	if (zone == NULL || zone->len > CONF_SYNC_ZONE_LEN_MAX)
+	if (zone->len > CONF_SYNC_ZONE_LEN_MAX)
 		return false;
 	memcpy(marker.data + CONF_SYNC_LABEL_LEN, zone->data, zone->len);
 	marker.len = (uint8_t)(CONF_SYNC_LABEL_LEN + zone->len);

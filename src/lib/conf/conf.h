@@ -288,6 +288,8 @@ size_t conf_edit_source(const struct conf *conf, const struct name *zone);
 /* Returns whether name is at or below _ddns-mux in a synced zone
  * (doc/design/SYNC.md 4). */
 bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
+/* Returns whether name is at or below _ddns-mux in this zone, synced or not. */
+bool conf_is_metadata_of(const struct name *zone, const struct name *name);
 
 /* Returns the innermost zone of the set that contains name, or NULL. */
 const struct name *zone_set_find(

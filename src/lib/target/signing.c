@@ -65,10 +65,19 @@ void
 signing_add(
     struct signing *signing, const struct name *zone, const struct rr *rr)
 {
+	struct rd reader = rr->rdata;
+	bool signs_cname =
+	    rr->type == TYPE_RRSIG && rd_u16(&reader) == TYPE_CNAME;
+
 	if (rr->type == TYPE_DNSKEY && name_eq(&rr->owner, zone))
 		add_key(signing, rr->rdata);
 	else if (rr->type == TYPE_RRSIG && name_eq(&rr->owner, zone))
 		add_signature(signing, rr->rdata);
+	else if (rr->type == TYPE_CNAME &&
+		 conf_is_metadata_of(zone, &rr->owner))
+		signing->nstamps++;
+	else if (signs_cname && conf_is_metadata_of(zone, &rr->owner))
+		signing->nstamp_signatures++;
 }
 
 /* Returns whether publisher has one of the keys with which signer signs. */
@@ -109,6 +118,15 @@ signing_check(const struct conf *conf, const struct signing *copies,
 			snprintf(warning, SIGNING_TEXT_SIZE,
 			    "%s signs the zone with none of its DNSSEC "
 			    "keys" ADVICE,
+			    conf->targets[a].name);
+			return targets_only(a);
+		}
+		/* Test the stamps too, because a copy without the private key
+		 * keeps the old signature of its SOA. */
+		if (copies[a].nstamp_signatures < copies[a].nstamps) {
+			snprintf(warning, SIGNING_TEXT_SIZE,
+			    "the zone is signed on %s, but its new records are "
+			    "not" ADVICE,
 			    conf->targets[a].name);
 			return targets_only(a);
 		}

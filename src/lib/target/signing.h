@@ -23,17 +23,20 @@ struct signing {
 	} keys[SIGNING_KEYS_MAX];
 	uint32_t signatures[SIGNING_KEYS_MAX]; /* the IDs in the SOA's RRSIGs */
 	size_t nkeys, nsignatures;
+	size_t nstamps, nstamp_signatures; /* doc/design/SYNC.md 4 */
 	bool has_overflowed;
 };
 
-/* Notes a record if it is a DNSKEY of the zone, or an RRSIG of its SOA. */
+/* Notes a record if it is a DNSKEY of the zone, a stamp, or an RRSIG of a stamp
+ * or of the SOA. */
 void signing_add(
     struct signing *signing, const struct name *zone, const struct rr *rr);
 /*
  * Compares the copies, which are indexed by target, of these targets. If any
- * has a key, each must sign with a key that each other publishes. A copy that
- * has overflowed is left out. Writes a warning about the first fault, and
- * returns the targets that it names. Without a fault, both are empty.
+ * has a key, each must sign with a key that each other publishes, and must have
+ * signed its stamps. A copy that has overflowed is left out. Writes a warning
+ * about the first fault, and returns the targets that it names. Without a
+ * fault, both are empty.
  */
 target_set signing_check(const struct conf *conf, const struct signing *copies,
     target_set targets, char warning[SIGNING_TEXT_SIZE]);

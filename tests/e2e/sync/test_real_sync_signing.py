@@ -52,6 +52,24 @@ def test_new_server_without_the_key_is_a_warning(rig, kind, has_own_key):
     assert sum(text in line for line in daemon.log.lines) == 1
 
 
+@pytest.mark.parametrize("kind", ["pdns", "knot"])
+def test_signed_copy_without_the_private_key_is_a_warning(rig, kind):
+    """Like a promoted secondary, it has the DNSKEY and old signatures."""
+    daemon, old = rig.start("signed-knot", records="www A 192.0.2.80\n")
+    new = rig.add(kind, "".join(f"{line}\n" for line in old.axfr()
+                                if line.split()[2] not in ("SOA", "NS")))
+    if kind == "pdns":
+        with new.stopped():
+            new.pdnsutil("set-presigned", FORWARD)
+    daemon.reload()
+    daemon.wait()
+    text = f"the zone is signed on {new.name}, but its new records are not"
+    assert warnings(daemon, "probe", new.name, FORWARD) == [text]
+    daemon.update("add laptop 60 A 192.0.2.1")
+    daemon.wait()
+    assert warnings(daemon, "status") == [text]
+
+
 def test_warning_ends_with_separate_keys_that_both_publish(rig):
     """RFC 8901 2.1.2. The import of a key leaves the serial as it is."""
     daemon, one, two = rig.start("signed-pdns", "signed-pdns")

@@ -31,6 +31,12 @@ static const struct named_record {
     {'t', "test", TYPE_RRSIG, "0030 0d" TIMES "0411 00"},
     {'o', "child.test", TYPE_RRSIG, "0006 0d" TIMES "0411 00"},
     {'c', "child.test", TYPE_DNSKEY, "0101 03 0d 0001 0002"},
+    /* A stamp and its signature, and the same for an ordinary name. */
+    {'m', "hash._DDNS-mux.test", TYPE_CNAME, "00"},
+    {'M', "hash._ddns-mux.test", TYPE_RRSIG, "0005 0d" TIMES "0411 00"},
+    {'n', "hash._ddns-mux.child.test", TYPE_CNAME, "00"},
+    {'N', "www.test", TYPE_RRSIG, "0005 0d" TIMES "0411 00"},
+    {'x', "hash._ddns-mux.test", TYPE_RRSIG, "002f 0d" TIMES "0411 00"},
     /* Truncated. */
     {'k', "test", TYPE_DNSKEY, "0101 03"},
     {'s', "test", TYPE_RRSIG, "0006 0d" TIMES "04"},
@@ -59,6 +65,10 @@ static const struct row {
     {"same tag on one server", {"=1a", "1a"}, 0, ""},
     {"other signatures", {"1a", "1gtos"}, 2, UNUSED("B")},
     {"other keys", {"", "ck"}, 0, ""},
+    {"signed stamps", {"1amM", "1aMMmn"}, 0, ""},
+    {"only old signatures", {"1amMmM", "1amMmNx"}, 2,
+	"the zone is signed on B, but its new records are not"},
+    {"stamps in an unsigned zone", {"m", "m"}, 0, ""},
     {"one is not read", {"1a", NULL, "1a"}, 0, ""},
     {"none is read", {NULL}, 0, ""},
     {"single server", {"1a"}, 0, ""},
