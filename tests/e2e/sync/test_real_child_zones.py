@@ -13,7 +13,7 @@ PLAIN = {"require_confirmation": "all", **mux.NO_DEADLINE,
          "control_socket": True}
 SYNCED = {**PLAIN, "require_confirmation": "available", "sync_zones": ZONES,
           "sync_edits_from": ["main", "branch"]}
-WARNING = "warning: main is a primary for this zone, but gets none"
+WARNING = "warning: main gets no updates of this zone"
 
 
 @pytest.fixture(name="launch", params=KINDS)
