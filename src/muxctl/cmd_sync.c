@@ -283,10 +283,14 @@ attempt(struct run *run, bool may_write)
 {
 	struct session *session = run->session;
 	uint64_t settle_us = conf_max_timeout_us(session->conf);
+	/* A check waits for updates in flight only to confirm a risk. */
+	bool is_preliminary = run->mode == RUN_CHECK && run->ncomparisons == 0;
 	bool is_equal;
 	size_t i;
 
-	if (run->plan.is_synced && settle_us > SETTLE_US)
+	if (is_preliminary)
+		settle_us = 0;
+	else if (run->plan.is_synced && settle_us > SETTLE_US)
 		settle_us = SETTLE_US;
 	if (differences_find(session, &run->diff, settle_us) == ZONE_FAILED)
 		return run->is_json ? print_json(run, ZONE_FAILED)
@@ -303,6 +307,9 @@ attempt(struct run *run, bool may_write)
 	for (i = 0; i < run->diff.count; i++)
 		reconcile_name(&run->plan, &run->diff, &run->diff.names[i],
 		    wall_ms(), arc4random());
+	if (is_preliminary &&
+	    reconcile_find_risk(&run->plan, &run->diff) != RISK_NONE)
+		return COMPARE_AGAIN;
 	if (run->mode != RUN_NAMED && !check_risk(run))
 		return EXIT_CTL_ERROR;
 	is_equal =
@@ -388,10 +395,10 @@ sync_zone(struct session *session, const struct name *zone,
 		status = attempt(&fresh, run.ncomparisons < ATTEMPTS);
 		run.plan.start_version = fresh.plan.start_version;
 		diff_free(&fresh.diff);
-		/* A failed transfer is reported when the zone is copied. */
-		if (mode == RUN_CHECK)
-			return status;
 	}
+	/* A failed transfer is reported when the zone is copied. */
+	if (mode == RUN_CHECK)
+		return status;
 	if (run.plan.is_synced && !options->is_dry_run)
 		notify_daemon(session->conf, zone);
 	TARGETS_FOREACH (i, run.plan.targets)
