@@ -275,8 +275,7 @@ def test_powerdns_site_keeps_working(empty_site):
         adoption.wait_for_leases(NS2)  # and for the last direct change
         adoption.follow("5.1")
         adoption.add_ns2()
-        adoption.follow("6.1")
-        adoption.follow("6.2")
+        adoption.follow("6.1", "6.2")
         adoption.check_backed_out()
 
 
@@ -677,6 +676,7 @@ class PowerDnsSigning(Signing):
 
     def promote(self):
         self.do(*guide.section("ADOPTING 5.1"), *self.turn_on)
+        self.site.host("ns2").run("pdnsutil check-zone example.org")
 
     def demote(self):
         permissions, secondary = guide.section("ADOPTING 6.2")
@@ -744,10 +744,15 @@ def test_signed_zone_validates_after_promoting_and_backing_out(
     steps.stop_rollovers()
     steps.do(*kind.copy, NS2_KEY, NS2_ENTRY)
     steps.check()  # which makes ns2 transfer the zone while it has the keys
+    ended = {"name": steps.previous, "address": f"192.0.2.{site.number}"}
     steps.promote()
-    steps.check([NS1])  # a lease that ns2 misses
+    steps.check([NS1])  # ns2 misses a lease, and the end of another
+    assert site.lease("remove", **ended) == "REMOVE_SUCCEEDED"
     steps.do(NS2_RELOAD)
     steps.check()
+    assert ended["name"] not in owners(site, NS2)
+    assert steps.verdicts(NS2, "absent." + ended["name"]) == [
+        "negative response, fully validated"]
     compare(site)
     assert_no_alarm(site)
     follow(site, "6.1")

@@ -155,7 +155,7 @@ def test_secondary_is_converted(empty_site):
     assert any("_ddns-mux" in line for line in records(second))
     assert "is a secondary for this zone" in site.kea.shell(
         f"ddns-muxctl probe pdns-2 {ZONES[1]}").stdout
-    site.do(guide.renamed(*guide.section("ADOPTING 5.1"), ns2="pdns-2"))
+    site.do(guide.renamed(guide.section("ADOPTING 5.1")[0], ns2="pdns-2"))
     for command in steps_to_add("pdns-2")[-1].commands:
         site.kea.run(command.script)
     bypass(site, 1, "later", "192.0.2.8")
