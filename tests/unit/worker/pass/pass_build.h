@@ -32,6 +32,7 @@ struct copy {
 	const char *stamp, *records; /* of sync_host */
 	struct name other; /* has an address, unless its len is 0 */
 	unsigned nexpired; /* other stamps, just below the floor */
+	struct signing signing;
 	bool has_second_marker, has_no_soa, is_stalled;
 };
 
@@ -167,8 +168,7 @@ struct signing
 session_transfer_signing(const struct session *s, size_t target)
 {
 	(void)s;
-	(void)target;
-	return (struct signing){.nkeys = 0};
+	return x.copies[target].signing;
 }
 
 void

@@ -605,6 +605,34 @@ test_only_a_loss_of_all_markers_is_a_warning(void **state)
 	assert_int_equal(count_logged("creating them"), 0);
 }
 
+static void
+test_signing_warning_lasts_until_the_keys_match(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].signing = (struct signing){.nkeys = 1, .nsignatures = 1};
+	request_pass();
+	request_pass();
+	assert_int_equal(count_logged("is signed on A, but not on B"), 1);
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+
+	set_usable(targets_only(A));
+	request_pass();
+	assert_string_not_equal(x.status[B].warning, "");
+
+	set_usable(BOTH);
+	request_pass();
+	memset(x.status, 0, sizeof(x.status));
+	start_worker();
+	assert_true(run_pass());
+	assert_string_not_equal(x.status[B].warning, "");
+
+	x.copies[B].signing = x.copies[A].signing;
+	request_pass();
+	assert_string_equal(x.status[A].warning, "");
+	assert_string_equal(x.status[B].warning, "");
+}
+
 int
 main(void)
 {
@@ -650,6 +678,7 @@ main(void)
 		test_failed_source_shows_that_edits_are_not_copied),
 	    cmocka_unit_test(test_command_for_a_conflict_is_safe_to_paste),
 	    cmocka_unit_test(test_only_a_loss_of_all_markers_is_a_warning),
+	    cmocka_unit_test(test_signing_warning_lasts_until_the_keys_match),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
