@@ -157,10 +157,10 @@ def make_update(key, lines, zone=FORWARD):
     return update
 
 
-def send_update(port, key, lines, zone=FORWARD):
-    """Sends make_update() over TCP; returns the RCODE as text."""
-    response = dns.query.tcp(make_update(key, lines, zone), HOST, port=port,
-                             timeout=60)
+def send_update(port, key, lines, zone=FORWARD, over_udp=False):
+    """Sends make_update() once; returns the RCODE as text."""
+    send = dns.query.udp if over_udp else dns.query.tcp
+    response = send(make_update(key, lines, zone), HOST, port=port, timeout=60)
     return dns.rcode.to_text(response.rcode())
 
 

@@ -9,9 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import mux
-from servers import FORWARD
-from sync_rig import (KINDS, STATIC, Daemon, claim, data, eventually, release,
-                      renew)
+from servers import FORWARD, send_update
+from sync_rig import (CLIENT_KEY, KINDS, STATIC, Daemon, claim, data,
+                      eventually, release, renew)
 from sync_rig import fixture_rig  # noqa: F401
 
 LEASE_INTERVAL_S = 0.1
@@ -40,14 +40,17 @@ def add_copy(rig, kind, daemon, first):
 @contextlib.contextmanager
 def traffic(daemon):
     """Leases begin, change and end during the block, and once after it. Every
-    update must succeed."""
+    update must succeed. They use UDP, as a reload closes TCP connections."""
     stopping = threading.Event()
 
     def send():
         for number in itertools.count():
             is_last = stopping.wait(LEASE_INTERVAL_S)
             for change in (claim, renew, release)[:1 + number % 3]:
-                daemon.update(*change(f"h{number}", "client"))
+                lines = change(f"h{number}", "client")
+                assert send_update(daemon.udp[1], CLIENT_KEY, lines,
+                                   over_udp=True) == "NOERROR"
+                daemon.rig.control.edit(*lines)
             if is_last:
                 return
     with ThreadPoolExecutor(1) as pool:
