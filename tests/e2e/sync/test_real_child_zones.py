@@ -4,7 +4,8 @@ match decides where a request goes."""
 import pytest
 
 import mux
-from servers import FORWARD, HOST, KINDS, REVERSE4, ExportedKeaD2, free_port
+from servers import (FORWARD, HOST, KINDS, REVERSE4, ExportedKeaD2, free_port,
+                     send_update)
 from sync_rig import CLIENT_KEY, KEY, STATIC, data, lookup, values
 
 BRANCH = "branch." + FORWARD  # STATIC has its delegation
@@ -68,7 +69,10 @@ def test_probe_warns_of_a_primary_that_is_left_out(launch, start):
     daemon.rewrite(as_targets(main, branch, BRANCH), [CLIENT_KEY], **PLAIN)
     assert "main: new zones" in daemon.ctl("reload")
     assert "warning" not in daemon.ctl("probe")
-    daemon.ctl("compare", BRANCH)
+    assert send_update(daemon.tcp[1], CLIENT_KEY, ["add desk 60 A 192.0.2.1"],
+                       BRANCH) == "NOERROR"
+    for server in main, branch:
+        assert f"desk.{BRANCH} 60 A 192.0.2.1" in data(server, BRANCH)
 
 
 def test_parent_gains_the_zone_of_a_removed_server(launch, start):

@@ -756,7 +756,7 @@ assert_diff(const char *old, const char *new, const char *expected)
 	"targets = { name = \"A\"; address = \"192.0.2.2\";\n" \
 	" tsig = { name = \"u.\"; " INLINE "; }; timeout_ms = 70; };\n"
 #define TARGET_ZONES(zone) \
-	"targets = { name = \"a\"; address = \"192.0.2.2\";\n" \
+	"targets = { name = \"a\"; address = \"192.0.2.1\";\n" \
 	" tsig = { name = \"t.\"; " INLINE "; }; zones = \"" zone "\"; };\n"
 #define ALL "require_confirmation = \"all\";\n"
 #define SYNCED ALL "sync_zones = \"example.org\";\n"
@@ -784,6 +784,11 @@ diff_lists_changes(void **state)
 	    LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    "target a: zones: [ \"sub.example.org.\" ] -> [ "
 	    "\"example.org.\" ]\n"
+	    "target a: new zones: "
+	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
+	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
+	    LISTEN CLIENT(INLINE) TARGET(INLINE),
+	    "target a: zones: [ \"example.org.\" ] -> [ \".\" ]\n"
 	    "target a: new zones: "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
