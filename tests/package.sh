@@ -99,13 +99,13 @@ check_files()
 	    error "unexpected file list"
 }
 
-# debian/changelog and doc/NEWS must match the version in configure.ac.
+# debian/changelog and the latest release in doc/NEWS must match configure.ac.
 check_versions()
 {
 	version=$("$root/usr/sbin/ddns-mux" -V | sed -n 's/^ddns-mux //p')
 	assert_eq "debian/changelog" "$version" "$packaged"
 	assert_eq doc/NEWS "$version" \
-	    "$(sed -n '1s/^ddns-mux \([^ ]*\).*/\1/p' "$top/doc/NEWS")"
+	    "$(awk '/^ddns-mux [0-9]/ { print $2; exit }' "$top/doc/NEWS")"
 }
 
 # init ACTION STATUS LABEL: runs the init script and checks its exit status.
