@@ -21,6 +21,7 @@ BINARY = os.environ.get("DDNS_MUX", str(ROOT / "build" / "ddns-mux"))
 CTL = str(pathlib.Path(BINARY).parent / "ddns-muxctl")
 LIVE = set()
 START_LIMIT = STOP_LIMIT = 2 * TIMEOUT_S
+POLL_S = 0.05
 
 # Tests use the default limits of ddns-mux, unless they need one of these.
 # A timeout longer than any test waits, for a test that holds a request at the
@@ -253,6 +254,7 @@ class Mux:
             is_checking = "wait" not in words and "checking" in done.stdout
             if not (is_settled and is_checking) or time.monotonic() > deadline:
                 break
+            time.sleep(POLL_S)
         assert status in (None, done.returncode), f"{done}\n{self.log.tail()}"
         return done.stdout + done.stderr
 
