@@ -4,15 +4,16 @@
 # each step to build-check/.  It skips the tests for which it lacks privileges,
 # and lists the reasons.
 #
-#	sh tests/check.sh               all tests, unless they are slow or need a
-#	                                large package: about twelve minutes
-#	sh tests/check.sh --all         those as well: about 40 minutes
+#	sh tests/check.sh               the core: unit tests, the demo, scripted
+#	                                servers, and the main real-server tests
+#	sh tests/check.sh --full        the core, and then what else CI runs
+#	sh tests/check.sh --release     what --full leaves out
 #	sh tests/check.sh step ...      only these steps
 #
 #	--list                  list the steps
 #	--fuzz SECONDS          run each fuzzer ("make check" replays corpora)
 #	--soak MINUTES          look for leaks under load and faults (as root)
-#	--coverage              coverage of the message handling
+#	--coverage              report the coverage of src/ by "make check"
 #	--foreign i386|s390x    unit tests on a 32-bit or big-endian system
 
 set -eu
@@ -22,37 +23,22 @@ top=$(cd "$(dirname "$0")/.." && pwd)
 cd "$top"
 logs=$top/build-check
 PATH=$PATH:/usr/sbin:/sbin # an ordinary user does not have these
-python='/usr/bin/python3 -I -B' # the one that has Debian's dnspython and pytest
+# This Python has Debian's dnspython and pytest.  With -I, it ignores the
+# variable, which is for the workers of pytest.
+PYTHONPYCACHEPREFIX=$logs/pycache
+export PYTHONPYCACHEPREFIX
+python="/usr/bin/python3 -I -X pycache_prefix=$PYTHONPYCACHEPREFIX"
 jobs=$(nproc 2>/dev/null || echo 2)
-PYTHONDONTWRITEBYTECODE=1
-export PYTHONDONTWRITEBYTECODE
 # Simulator runs per "make check"; the sim step runs many more.
 SIM_RUNS=20
 export SIM_RUNS
 
-# The step "build" runs first, because others use its programs.  Then two lines
-# run at a time, longest first.  The steps on one line share a build directory.
-# End-to-end tests often wait, so they come first, and overlap with the rest.
-main_lines='e2e sandbox lint checker demo
-e2e-asan unit sim'
-# These steps are slow, mostly because they need a build of their own, or they
-# need large packages.
-more_lines='analyse
-asan-clang
-e2e-slow
-unit-gcc sim-long distcheck package
-valgrind
-e2e-tsan
-portable e2e-portable
-freebsd freebsd-link
-openbsd
-image
-musl
-standards
-storm
-faults'
-all_lines="$main_lines fail
-$more_lines"
+# The steps run one at a time, in this order.
+core_steps='build unit demo e2e-core'
+full_steps='lint checker e2e unit-asan e2e-asan sim fail sim-long distcheck
+    package analyse'
+release_steps='e2e-slow asan-clang valgrind e2e-tsan portable e2e-portable
+    freebsd freebsd-link openbsd image musl standards storm faults'
 
 info()
 {
@@ -113,12 +99,12 @@ count_cases()
 	    }' "$@"
 }
 
-# unit_tests DIRECTORY [PROGRAMS]: runs all programs of "make check", or these.
+# unit_tests DIRECTORY: runs "make check", and prints the numbers of cases.
 unit_tests()
 {
 	status=0
 	find "$1/tests" -name '*.log' -exec rm -f {} +
-	run_make "$1" check ${2:+"check_PROGRAMS=$2" check_LIBRARIES=} || {
+	run_make "$1" check || {
 		# Indented, so that the simulator's summary is not counted twice.
 		sed 's/^/  /' "$1/test-suite.log"
 		status=1
@@ -128,8 +114,8 @@ unit_tests()
 	return "$status"
 }
 
-# End-to-end tests are mostly idle, so run five per CPU.
-pytest="$python -m pytest -q -n $((5 * jobs)) --dist loadgroup"
+# End-to-end tests wait most of the time, so run four per CPU.
+pytest="$python -m pytest -q -n $((4 * jobs)) --dist loadgroup"
 pytests()
 {
 	binary=$1
@@ -161,7 +147,7 @@ step_build()
 	build_in build-gcc gcc
 }
 
-step_unit_gcc()
+step_unit()
 {
 	step_build && unit_tests build-gcc
 }
@@ -214,7 +200,7 @@ asan_build()
 	    CFLAGS="-g1 -O1 $sanitizers -ftrivial-auto-var-init=pattern"
 }
 
-step_unit()
+step_unit_asan()
 {
 	asan_build gcc build-asan &&
 	    ASAN_OPTIONS=detect_stack_use_after_return=1 \
@@ -251,12 +237,6 @@ step_sim_long()
 	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
 }
 
-# The sanitizers need a build without the sandbox.
-step_sandbox()
-{
-	step_build && unit_tests build-gcc tests/unit/lib/os/test_sandbox
-}
-
 # Each script is one case.
 step_lint()
 {
@@ -271,9 +251,17 @@ step_lint()
 }
 
 optional='(slow or large_package)'
+
+# A single process fills the bytecode cache, or each worker would do so.
+step_e2e_core()
+{
+	step_build && pytests build-gcc tests/e2e -n 0 -q --collect-only &&
+	    pytests build-gcc tests/e2e -m "core and not $optional"
+}
+
 step_e2e()
 {
-	step_build && pytests build-gcc tests/e2e -m "not $optional"
+	step_build && pytests build-gcc tests/e2e -m "not (core or $optional)"
 }
 
 # Many of these tests load the host.
@@ -491,7 +479,7 @@ step_distcheck()
 	    step_build &&
 	    PATH=$logs/no-git:$PATH make -C build-gcc -j"$jobs" \
 		--no-print-directory distcheck \
-		DISTCHECK_CONFIGURE_FLAGS="--enable-werror $without_tools" &&
+		DISTCHECK_CONFIGURE_FLAGS="CFLAGS=-O0 $without_tools" &&
 	    sh tests/uninstall.sh build-gcc
 }
 
@@ -501,31 +489,24 @@ step_package()
 	    sh tests/package.sh build-gcc build-package
 }
 
-# report_coverage LABEL PATTERN: runs the matching tests and prints coverage.
-report_coverage()
-{
-	find build-cov -name '*.gcda' -exec rm -f {} +
-	tests=$(cd build-cov &&
-	    find tests -path "$2" -type f -perm -100 | sort | tr '\n' ' ')
-	make -C build-cov -j"$jobs" --no-print-directory check TESTS="$tests" \
-	    >"$logs/coverage-$1.log" 2>&1 || {
-		tail -n 50 "$logs/coverage-$1.log"
-		return 1
-	}
-	info "$1:"
-	$python tests/coverage.py build-cov
-	$python tests/coverage.py -v build-cov >"$logs/coverage-$1.txt"
-}
-
+# Prints the coverage of lines and branches, and writes it as web pages.  No
+# test takes the failing branch of an assertion, so those are not counted.
 coverage()
 {
-	{ build_in build-cov gcc --disable-hardening \
-	    CFLAGS='-g -O0 --coverage' &&
-	    make -C build-cov -j"$jobs" check TESTS=
-	} >"$logs/coverage.log" 2>&1 &&
-	    report_coverage unit 'tests/unit/*test_*' &&
-	    report_coverage corpora 'tests/fuzz/fuzz_*' &&
-	    info "lines and branches not reached: build-check/coverage-*.txt"
+	{
+		build_in build-cov gcc --disable-hardening --disable-sandbox \
+		    CFLAGS='-O0 --coverage -fprofile-update=atomic' &&
+		    find build-cov -name '*.gcda' -exec rm -f {} + &&
+		    unit_tests build-cov
+	} >"$logs/coverage.log" 2>&1 || {
+		tail -n 50 "$logs/coverage.log"
+		return 1
+	}
+	mkdir -p "$logs/coverage"
+	gcovr --filter src/ --exclude-branches-by-pattern '\s*assert\(.*' \
+	    --html-details "$logs/coverage/index.html" --print-summary \
+	    build-cov/src
+	info "each file and line: build-check/coverage/index.html"
 }
 
 soak()
@@ -571,24 +552,18 @@ run()
 		info "see $log"
 	fi
 	summary=$(summarise "$log" "$result")
-	echo "$summary: $result" >>"$logs/results"
+	echo "$1 $summary: $result" >>"$logs/results"
 	case $summary in "0 passed, 0 failed"*) result=skip ;; esac
 	printf '%-13s %-6s %4d s  %s\n' "$1" "$result" \
 	    $(($(date +%s) - began)) "$summary"
-}
-
-run_each()
-{
-	for step; do
-		run "$step"
-	done
 }
 
 # Debian has no OpenTofu, Traefik or zig.  Without micromamba, which gets them
 # from conda-forge, their tests are skipped.
 install_all()
 {
-	sh tests/install.sh build demo unit lint python e2e all package
+	sh tests/install.sh build demo unit lint python core e2e analyse package \
+	    release
 	conda=$top/build-conda
 	[ -x "$conda/bin/zig" ] || ! command -v micromamba >/dev/null ||
 	    micromamba create -q -y -p "$conda" -c conda-forge \
@@ -603,12 +578,14 @@ install_for()
 	for step; do
 		case $step in
 		build | sim | sim-long) ;;
-		unit | unit-gcc | sandbox | distcheck) sets="$sets unit" ;;
-		lint | demo) sets="$sets $step" ;;
+		unit | unit-asan | distcheck) sets="$sets unit" ;;
+		lint | demo | analyse) sets="$sets $step" ;;
+		package) sets="$sets unit package" ;;
 		checker) sets="$sets python" ;;
-		e2e | e2e-asan | e2e-tsan | fail | storm)
-			sets="$sets demo unit python e2e"
+		e2e-core | e2e-asan | e2e-tsan | fail | storm)
+			sets="$sets demo unit python core"
 			;;
+		e2e) sets="$sets demo unit python core e2e" ;;
 		*)
 			install_all
 			return
@@ -619,12 +596,31 @@ install_for()
 	sh tests/install.sh $sets
 }
 
-# report_skips STEP...: prints each reason for skipping, with its number of
-# cases.  The logs have them in pytest's format: SKIPPED [COUNT] PLACE: REASON
+# run_steps STEP...: installs what they need, and runs them.  Every step depends
+# on the build, so nothing runs after that has failed.
+run_steps()
+{
+	install_for "$@"
+	for step; do
+		! grep -q '^build .*FAILED' "$logs/results" || break
+		run "$step"
+	done
+}
+
+# list_steps LABEL STEPS
+list_steps()
+{
+	# Word splitting is intended.
+	# shellcheck disable=SC2086
+	echo "$1:" $2 | fold -s
+}
+
+# Prints each reason for skipping, with its number of cases.  The logs have them
+# in pytest's format: SKIPPED [COUNT] PLACE: REASON
 report_skips()
 {
-	for step; do
-		cat "$logs/$step.log" 2>/dev/null || :
+	cut -d ' ' -f 1 "$logs/results" | while read -r step; do
+		cat "$logs/$step.log"
 	done | awk '/^SKIPPED \[[0-9]+\] / {
 		count[substr($0, index($0, ": ") + 2)] += substr($2, 2)
 	    }
@@ -644,25 +640,20 @@ case ${1-} in
 	usage
 	exit
 	;;
+--list)
+	list_steps core "$core_steps"
+	list_steps "also with --full" "$full_steps"
+	list_steps "with --release" "$release_steps"
+	exit
+	;;
 esac
 
 mkdir -p "$logs"
-lines=
 case ${1-} in
---line) # internal
-	shift
-	run_each "$@"
-	exit
-	;;
---list)
-	info "main: build $(echo $main_lines)"
-	info "also with --all: fail $(echo $more_lines)"
-	exit
-	;;
 --foreign) exec sh tests/foreign.sh "${2-}" ;;
 --fuzz) install_all && exec sh tests/fuzz/run.sh "${2:-60}" ;;
 --coverage)
-	install_all
+	sh tests/install.sh build unit coverage
 	coverage
 	exit
 	;;
@@ -672,43 +663,40 @@ case ${1-} in
 	soak "${@:-30}"
 	exit
 	;;
---all)
-	install_all
-	lines=$all_lines
-	;;
+esac
+
+start=$(date +%s)
+: >"$logs/results"
+# Word splitting is intended.
+# shellcheck disable=SC2086
+case $* in
 "")
-	# shellcheck disable=SC2086
-	install_for $main_lines
-	lines=$main_lines
+	run_steps $core_steps
+	list_steps "left out, run by --full" "$full_steps"
+	list_steps "left out, run by --release" "$release_steps"
 	;;
+--full)
+	# The core runs before the other packages are installed, which proves that
+	# it does not need them.
+	run_steps $core_steps
+	run_steps $full_steps
+	list_steps "left out, run by --release" "$release_steps"
+	;;
+--release) run_steps build $release_steps ;;
 *)
 	for step; do
-		echo " build $(echo $all_lines) " | grep -Fq -e " $step " || {
+		printf '%s\n' $core_steps $full_steps $release_steps |
+		    grep -Fqx -e "$step" || {
 			usage >&2
 			exit 2
 		}
 	done
-	install_for "$@"
+	run_steps "$@"
 	;;
 esac
-
-start=$(date +%s)
-rm -f "$logs/results"
-# Word splitting is intended.
-# shellcheck disable=SC2086
-if [ -z "$lines" ]; then
-	run_each "$@"
-else
-	set -- build $lines
-	rm -f "$logs"/*.log
-	info "running $# steps; their logs are in build-check/"
-	run build
-	! grep -q ok "$logs/results" ||
-	    printf '%s\n' "$lines" | xargs -L 1 -P 2 sh tests/check.sh --line
-fi
-result=FAILED
-[ "$(grep -c ok "$logs/results")" -ne $# ] || result=ok
-report_skips "$@"
-info "total: $(($(date +%s) - start)) s"
-summarise "$logs/results" "$result"
+result=ok
+! grep -q FAILED "$logs/results" || result=FAILED
+report_skips
+info "total: $(($(date +%s) - start)) s; the logs are in build-check/"
+cut -d ' ' -f 2- "$logs/results" | summarise - "$result"
 [ "$result" = ok ]

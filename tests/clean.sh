@@ -46,7 +46,7 @@ release=$1
 base=$(pwd)/build-$release/base
 root=${CLEAN_ROOT:-$(pwd)/build-$release/root}
 commands=${2-'sh tests/demo.sh && sh tests/check.sh'}
-install='sh tests/install.sh build demo unit lint python e2e'
+install='sh tests/install.sh build demo unit python core'
 
 # The base system is kept, and copied for each run.
 bootstrap()

@@ -61,7 +61,7 @@ fetch()
 	: >"$build/fetched"
 }
 
-sh tests/install.sh build demo unit python e2e "$arch"
+sh tests/install.sh build demo unit python core "$arch"
 [ -x configure ] || autoreconf -fi
 [ -e "$build/fetched" ] || fetch
 cd "$build"

@@ -44,57 +44,59 @@ python	python3-dnspython	py:dns
 python	python3-pytest	py:pytest
 python	python3-pytest-xdist	py:xdist
 
-e2e	libldns-dev	pc:ldns
-e2e	python3-prometheus-client	py:prometheus_client
+core	libldns-dev	pc:ldns
+core	python3-prometheus-client	py:prometheus_client
+core	bind9	named
+core	knot	knotd
+core	kea-dhcp4-server	kea-dhcp4
+core	dhcpcd-base	dhcpcd
+core	iproute2	ip
+core	procps	ps
+core	strace	strace
+core	groff-base	groff
+core	mandoc	mandoc
+
 e2e	pdns-backend-pgsql	/usr/lib*/pdns/*gpgsql* /usr/lib/*/pdns/*gpgsql*
 e2e	pdns-backend-lmdb	/usr/lib*/pdns/*lmdb* /usr/lib/*/pdns/*lmdb*
 e2e	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
-e2e	bind9	named
-e2e	knot	knotd
 e2e	knot-keymgr?	keymgr
 e2e	knot-dnsutils	knsupdate
-e2e	kea-dhcp4-server	kea-dhcp4
 e2e	kea-dhcp6-server	kea-dhcp6
 e2e	socat	socat
 e2e	jq	jq
-e2e	dhcpcd-base	dhcpcd
 e2e	faketime	faketime
-e2e	iproute2	ip
-e2e	procps	ps
-e2e	strace	strace
 e2e	stunnel4	stunnel4
 e2e	openssl	openssl
-e2e	groff-base	groff
-e2e	mandoc	mandoc
 e2e	isc-dhcp-server?	dhcpd
 e2e	keepalived	keepalived
 e2e	ddclient	ddclient
 e2e	yadifa?	yadifad
 
-all	bmake	bmake
-all	musl-tools	musl-gcc
-all	zlib1g-dev	pc:zlib
-all	libzstd-dev	pc:libzstd
-all	clang	clang
-all	clang-tidy	clang-tidy
-all	libclang-rt-dev	/usr/lib*/clang/*/lib/*/libclang_rt.asan*
-all	cppcheck	cppcheck
-all	valgrind	valgrind
-all	curl	curl
-all	mariadb-server-core	mariadbd
-all	mariadb-client	mariadb-dump
-all	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
-all	prometheus	prometheus
-all	prometheus-node-exporter	prometheus-node-exporter
-all	certbot	certbot
-all	python3-certbot-dns-rfc2136	py:certbot_dns_rfc2136
-all	lego	lego
-all	pebble	pebble
-all	dnsdist	dnsdist
-all	ansible	ansible-playbook
-all	chromium-headless-shell	chromium-headless-shell
-all	systemd	systemd-analyze
-all	adduser	adduser
+analyse	clang-tidy	clang-tidy
+analyse	cppcheck	cppcheck
+
+release	bmake	bmake
+release	musl-tools	musl-gcc
+release	zlib1g-dev	pc:zlib
+release	libzstd-dev	pc:libzstd
+release	clang	clang
+release	libclang-rt-dev	/usr/lib*/clang/*/lib/*/libclang_rt.asan*
+release	valgrind	valgrind
+release	curl	curl
+release	mariadb-server-core	mariadbd
+release	mariadb-client	mariadb-dump
+release	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
+release	prometheus	prometheus
+release	prometheus-node-exporter	prometheus-node-exporter
+release	certbot	certbot
+release	python3-certbot-dns-rfc2136	py:certbot_dns_rfc2136
+release	lego	lego
+release	pebble	pebble
+release	dnsdist	dnsdist
+release	ansible	ansible-playbook
+release	chromium-headless-shell	chromium-headless-shell
+release	systemd	systemd-analyze
+release	adduser	adduser
 
 package	git	git
 package	build-essential	/usr/share/build-essential/list
@@ -112,6 +114,7 @@ galera	galera-4	/usr/lib*/galera/libgalera_smm.so
 galera	galera-arbitrator-4	garbd
 galera	rsync	rsync
 galera	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
+coverage	gcovr	gcovr
 clean	debootstrap	debootstrap
 sudo	sudo	sudo
 '

@@ -5,7 +5,7 @@
 #
 #	sh tests/quick.sh [expression]
 #
-# Uses build/ and installs nothing. check.sh runs the full suite.
+# Uses build/ and installs nothing.
 set -eu
 cd "$(dirname "$0")/.."
 top=$(pwd)
@@ -32,5 +32,7 @@ printf '%s\n' 'include Makefile' 'print: ; @echo $(TESTS)' |
     }' sh
 
 [ $# -gt 0 ] || exit 0
-DDNS_MUX=$top/build/ddns-mux PYTHONDONTWRITEBYTECODE=1 exec /usr/bin/python3 \
-    -I -B -m pytest -q -n 4 --dist loadgroup "$top/tests/e2e" -k "$1"
+cache=$top/build/pycache
+DDNS_MUX=$top/build/ddns-mux PYTHONPYCACHEPREFIX=$cache exec /usr/bin/python3 \
+    -I -X pycache_prefix="$cache" -m pytest -q -n 4 --dist loadgroup \
+    "$top/tests/e2e" -k "$1"

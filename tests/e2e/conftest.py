@@ -5,7 +5,6 @@ import contextlib
 import os
 import sys
 
-sys.dont_write_bytecode = True
 sys.path.insert(0, os.path.join(os.path.dirname(__file__), "harness"))
 
 import pytest  # noqa: E402
@@ -15,6 +14,12 @@ import mux  # noqa: E402
 import namespace  # noqa: E402
 
 namespace.private_network()
+
+
+def pytest_itemcollected(item):
+    """Every test with scripted servers belongs to the core."""
+    if not item.path.name.startswith("test_real_"):
+        item.add_marker("core")
 
 
 def pytest_collection_modifyitems(items):

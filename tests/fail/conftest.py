@@ -3,7 +3,6 @@
 import pathlib
 import sys
 
-sys.dont_write_bytecode = True
 sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / "e2e/harness")]
 
 import namespace  # noqa: E402

@@ -5,7 +5,6 @@ import sys
 
 import pytest
 
-sys.dont_write_bytecode = True
 HERE = pathlib.Path(__file__).resolve().parent
 sys.path[:0] = [str(HERE), str(HERE.parent / "e2e/harness")]
 

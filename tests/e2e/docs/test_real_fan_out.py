@@ -15,6 +15,8 @@ from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
 from sync_rig import eventually
 from wire import Key
 
+pytestmark = pytest.mark.core
+
 
 def generate_key(directory, name):
     text = subprocess.check_output([mux.CTL, "genkey", name], text=True)

@@ -65,6 +65,7 @@ def test_every_section_is_followed():
                              if not section.startswith(NOT_FOLLOWED_HERE)}
 
 
+@pytest.mark.core
 @follows(*(f"README {step}" for step in range(6)))
 def test_quick_start_works(empty_site):
     """A real client's lease adds its name to both servers, and the release

@@ -8,7 +8,7 @@ import pytest
 
 from mux import ROOT, START_LIMIT
 
-BASE_UTILITIES = "sh awk dirname echo fold grep mkdir sed xargs".split()
+BASE_UTILITIES = "sh awk date dirname echo fold grep mkdir sed xargs".split()
 WITHOUT_SUDO = {"dpkg": "", "apt-get": "", "id": "echo 1000", "sudo": "exit 1"}
 
 
@@ -53,3 +53,9 @@ def test_step_requires_only_its_own_packages(run):
     missing = set(run("check.sh unit").stderr.split())
     assert "libcmocka-dev" in missing
     assert not missing & {"sqlite3", "shellcheck", "jq", "valgrind", "lintian"}
+
+
+def test_core_requires_no_other_servers_or_clients(run):
+    missing = set(run("check.sh").stderr.split())
+    assert "libldns-dev" in missing
+    assert not missing & {"jq", "ddclient", "shellcheck", "cppcheck", "lintian"}

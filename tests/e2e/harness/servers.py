@@ -78,7 +78,7 @@ def find_program(name):
     path = shutil.which(name, path=os.environ.get("PATH", "") +
                         ":/usr/sbin:/usr/bin:/sbin:/bin")
     if path is None:
-        pytest.fail(f"{name} is not installed: sh tests/install.sh demo e2e")
+        pytest.fail(f"{name} is not installed: see tests/install.sh")
     return path
 
 

@@ -26,6 +26,7 @@ from servers import (CONFLICT_MODES, FORWARD, HOST, REVERSE4, ZONES, KeaD2,
 from shim import fixture_library, fixture_shim
 
 assert fixture_library and fixture_shim
+pytestmark = pytest.mark.core
 KEA_KEY = random_key("kea-ddns-key.")
 LEASE = 1200
 EMPTY = set().union(*map(zone_at_start, ZONES))

@@ -15,6 +15,7 @@ from sync_rig import (CHILD, CLIENT_KEY, DAY_S, KINDS, QUICK_START, STATIC,
                       renew, stamp, stamp_owner, stamps)
 
 assert fixture_rig
+pytestmark = pytest.mark.core
 SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
 LONG_STRING = f' "{"x" * 255}"'
 
