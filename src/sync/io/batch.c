@@ -16,10 +16,8 @@ static bool
 is_too_slow(const struct batch *batch, uint64_t took_us)
 {
 	/*
-	 * Knot's commit gets slower as an empty zone is filled, whatever the
-	 * size of the update. If that fixed cost counted, the batches would
-	 * shrink to one name, and stay there for the rest of the fill.
-	 * Test: test_size_follows_the_cost_of_the_names.
+	 * Ignore the fixed cost of a commit, which in Knot grows with the zone.
+	 * Smaller batches would not reduce it.
 	 */
 	if (batch->size > batch->previous_size)
 		return took_us > batch->previous_us + BATCH_US / 2;
@@ -29,8 +27,7 @@ is_too_slow(const struct batch *batch, uint64_t took_us)
 void
 batch_add_sample(struct batch *batch, uint64_t took_us)
 {
-	/* The size never stays the same, not even at a limit: two batches of
-	 * one size would say nothing about the cost of a name. */
+	/* Always change the size, or the cost of a name cannot be measured. */
 	bool must_shrink = batch->size == BATCH_MAX ||
 			   (batch->size > 1 && is_too_slow(batch, took_us));
 

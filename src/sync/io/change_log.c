@@ -34,10 +34,9 @@ change_log_emit(void *arg, const char *line)
 }
 
 /*
- * A repair removes thousands of records, faster than the log is read. The log's
- * queue would overflow, and drop the only remaining copy of those records. So
- * let the reader catch up. A stalled reader does not count as congestion, and a
- * worker that is stopping has no usable target, so neither blocks the thread.
+ * Lets the log's reader catch up, unless it has stalled or the worker is
+ * stopping. Suppose that a repair removes thousands of records: the log's queue
+ * would overflow, and drop their only remaining copy.
  */
 static void
 wait_for_reader(const struct session *session)
@@ -70,11 +69,8 @@ log_removed(
 		end = line.len + LOG_PART_LEN;
 		for (; *c != '\0' && line.len < end; c++) {
 			/*
-			 * A client puts a whole audit line into a TXT record,
-			 * which a pass later removes. A search of the log would
-			 * find that forged line, unless "=" is escaped. A DHCID
-			 * is base64, which an escape would make invalid.
-			 * Test: test_removed_record_forges_no_audit_line.
+			 * Escape "=", so that no record can forge an audit
+			 * line. A DHCID must remain valid base64.
 			 */
 			if (*c == '=' && rr->type != TYPE_DHCID)
 				sbuf_add(&line, "\\061");

@@ -40,20 +40,11 @@ repair_marker(struct session *session, size_t target, const struct marker *old,
 
 	if (old != NULL)
 		metadata_add_marker(builder, MSG_PREREQ, session->zone, old);
-	/*
-	 * A server's policy lets our key write TXT records, but no CNAME. If it
-	 * got a marker, the zone would look ready, and then every update would
-	 * be refused for its stamp. So the marker needs both permissions.
-	 * Test: test_marker_needs_the_permission_for_stamps.
-	 */
+	/* Mark a copy only if our key may write stamps there too. */
 	metadata_add_permission_check(builder, session->zone);
 	metadata_add_marker(builder, MSG_UPDATE, session->zone, new);
 	rcode = session_exchange(session, target);
-	/*
-	 * Two muxes planned a marker, and the other wrote first. Our guard
-	 * fails, but the target is healthy, and must not be shown as failed.
-	 * Test: test_lost_race_for_a_marker_is_no_failure.
-	 */
+	/* A failed guard is no fault: another daemon has written first. */
 	if (!metadata_is_guard_rcode(rcode))
 		fail_permission(session, target, rcode);
 	return rcode == RCODE_NOERROR;
@@ -94,14 +85,11 @@ begin_update(struct repair *repair)
 	    session_request(repair->session, OPCODE_UPDATE);
 
 	/*
-	 * The target may be restored or wiped after the transfer. The plan is
-	 * then for other contents, and would give them versions that they do
-	 * not have. So each message requires the marker that was transferred.
-	 * Test: test_repair_of_a_name.
-	 *
-	 * No guard can match a malformed marker. A pass fails such a target,
-	 * but "ddns-muxctl sync" must be able to repair it.
-	 * Test: test_wrong_marker_is_replaced.
+	 * Require the marker that was transferred. Suppose that the target is
+	 * restored meanwhile. Its old records would get versions that they do
+	 * not have. Test: test_repair_of_a_name. No guard can match a malformed
+	 * marker. A pass fails such a target, but "ddns-muxctl sync" must be
+	 * able to repair it. Test: test_wrong_marker_is_replaced.
 	 */
 	if (repair->kind != REPAIR_PLAIN &&
 	    !targets_contain(repair->diff->bad_markers, repair->target))
@@ -122,10 +110,8 @@ add_stamp(struct repair *repair, struct builder *builder,
 }
 
 /*
- * Returns the time at which the next batch begins. A server applies one update
- * of a zone at a time. If the batches of a long repair followed each other at
- * once, every client's update would wait behind one.
- * Test: test_repair_pauses_between_batches.
+ * Leaves time for clients' updates, because a server applies one update of a
+ * zone at a time. Returns the time at which the next batch begins.
  */
 static uint64_t
 pause_before_batch(struct repair *repair)
@@ -139,13 +125,7 @@ pause_before_batch(struct repair *repair)
 static void
 end_batch(struct repair *repair, uint64_t start_us, bool is_applied)
 {
-	/*
-	 * Another mux has purged the same stamps first, so our guards fail at
-	 * once. Taken as samples, those quick failures would grow the batch to
-	 * BATCH_MAX, and the first one that is applied would hold up the
-	 * clients' updates. So start small again.
-	 * Test: test_failed_guards_do_not_enlarge_the_batches_of_a_purge.
-	 */
+	/* Start small after a failure, which is too quick to be a sample. */
 	if (is_applied)
 		batch_add_sample(&repair->batch, mono_us() - start_us);
 	else
@@ -170,9 +150,8 @@ first_wanted(const struct repair *repair, const struct diff_record *rrset)
 }
 
 /*
- * Deletes the RRset as a whole (RFC 2136 2.5.2). If an operator has loaded a
- * record into PowerDNS in another text form, a deletion by value does not match
- * it, and the old record would stay beside the new one.
+ * Deletes the RRset as a whole (RFC 2136 2.5.2). In PowerDNS, a deletion by
+ * value misses a record that was loaded in another text form.
  */
 static void
 add_deletion(const struct repair *repair, struct builder *builder,
@@ -180,11 +159,7 @@ add_deletion(const struct repair *repair, struct builder *builder,
 {
 	struct rr rr;
 
-	/*
-	 * An empty server is being filled. A deletion before each new RRset
-	 * would change nothing, and deletions are slow in PowerDNS.
-	 * Test: test_repair_of_a_name, "new RRset".
-	 */
+	/* Omit a needless deletion, which is slow in PowerDNS. */
 	if (!targets_contain(diff_rrset_targets(rrset), repair->target))
 		return;
 	diff_record_read(rrset, &rr);
@@ -202,21 +177,14 @@ add_rrset(const struct repair *repair, struct builder *builder,
 	struct rr rr;
 
 	/*
-	 * A client has changed a CNAME while the target was down. If one
-	 * message deleted the old CNAME and added the new, Knot would drop the
-	 * new one in a signed zone. No deletion is needed, because a CNAME
-	 * replaces its predecessor (RFC 2136 3.4.2.2).
-	 * Test: test_every_kind_of_missed_change_is_repaired.
+	 * Let a CNAME replace its predecessor (RFC 2136 3.4.2.2). After a
+	 * deletion in the same message, Knot drops it in a signed zone.
 	 */
 	if (rrset->type != TYPE_CNAME || first_wanted(repair, rrset) == NULL)
 		add_deletion(repair, builder, rrset);
 	for (; rrset != end; rrset = rrset->next) {
 		/*
-		 * A client added a record with upper case in its RDATA, and
-		 * later deletes it by value. PowerDNS matches the case, so a
-		 * copy in lower case would survive that deletion.
-		 * Test:
-		 * test_repaired_record_in_mixed_case_can_be_deleted_by_value.
+		 * Keep the case, which PowerDNS matches in a deletion by value.
 		 */
 		diff_record_read_original(rrset, &rr);
 		if (targets_contain(rrset->wanted, repair->target))
@@ -259,10 +227,9 @@ report_changes(const struct repair *repair, const struct diff_record *first,
 	const struct diff_record *record;
 
 	/*
-	 * The target applies a repair, and its response is lost. The next pass
-	 * finds no difference, so this is the last chance to log the records
-	 * that were removed.
-	 * Test: test_repair_of_a_name, "no response".
+	 * Also report a write without a response. Suppose that it was applied:
+	 * no later pass could log the records that it has removed. Test:
+	 * test_repair_of_a_name, "no response".
 	 */
 	if (!is_certain && rcode != SESSION_FAILED)
 		return;
@@ -308,12 +275,7 @@ write_rrset(struct repair *repair, struct diff_name *name,
 		report_changes(repair, rrset, diff_next_rrset(rrset), rcode);
 	if (rcode != RCODE_NOERROR)
 		return rcode;
-	/*
-	 * More messages for this name follow. With the transferred stamp as
-	 * their guard, they would fail on our own write. And if another RRset
-	 * is refused, the next round must not write and log this one again.
-	 * Test: test_repair_of_a_name, "addition refused".
-	 */
+	/* Note our write, for the next guard and for the next round. */
 	name->guard = *stamp;
 	if (rrset != NULL)
 		mark_written(repair, rrset);
@@ -321,13 +283,10 @@ write_rrset(struct repair *repair, struct diff_name *name,
 }
 
 /*
- * An operator runs "ddns-muxctl sync" on a zone without stamps, and a CNAME
- * differs only in its TTL. Knot 3.5 ignores a message that changes nothing but
- * a TTL, so the difference would remain. The old CNAME is therefore deleted
- * first, in a message of its own. Any stamp stays as it is, so that the next
- * pass finishes the repair if this one is interrupted. Returns the RCODE, which
- * is NOERROR if there is no such CNAME.
- * Test: test_repair_of_a_name, "TTL of a CNAME".
+ * Deletes a CNAME that differs only in its TTL, because Knot 3.5 ignores a
+ * message that changes nothing else. The stamp stays, so that the next pass
+ * finishes an interrupted repair. Returns the RCODE, which is NOERROR if there
+ * is no such CNAME.
  */
 static int
 prepare_cname(struct repair *repair, const struct diff_name *name,
@@ -349,8 +308,7 @@ prepare_cname(struct repair *repair, const struct diff_name *name,
 		rcode = session_exchange(repair->session, repair->target);
 		/*
 		 * Log the removal now, since the addition may fail. Then forget
-		 * the record, or the addition would log it again.
-		 * Test: test_repair_of_a_name, "TTL of a CNAME".
+		 * the record, so that it is logged only once.
 		 */
 		report_changes(repair, old, old->next, rcode);
 		if (rcode == RCODE_NOERROR)
@@ -415,11 +373,8 @@ write_one(
 	int rcode = prepare_cname(repair, name, rrset);
 
 	/*
-	 * The repair may end after this message. With the whole planned stamp,
-	 * the target would claim RRsets that it lacks. With the old stamp, it
-	 * would have new records at an old version. If the stamp is full, the
-	 * version follows in the name's last message.
-	 * Test: test_repair_of_a_name, "stamp refused".
+	 * Raise only this RRset's version, since the repair may end here. If
+	 * the stamp is full, the version follows in the name's last message.
 	 */
 	(void)version_raise(&stamp, rrset->type,
 	    version_of(&write_of(repair, name)->stamp, rrset->type));
@@ -445,11 +400,7 @@ write_each(struct repair *repair, struct diff_name *name, bool is_deletion)
 		if (!is_changed(repair, rrset) || is_deleted != is_deletion)
 			continue;
 		rcode = write_one(repair, name, rrset);
-		/*
-		 * A server refuses the same RRset in every pass. If that ended
-		 * the loop, it would never get the RRsets that sort after it.
-		 * Test: test_repair_of_a_name, "addition refused".
-		 */
+		/* Do not let a refused RRset block those after it. */
 		if (is_refusal(rcode))
 			result = rcode;
 		else if (rcode != RCODE_NOERROR)
@@ -477,20 +428,14 @@ accepted_versions(const struct repair *repair, struct diff_name *name)
 		for (rrset = records_of(repair, name); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
 			/*
-			 * A client deleted the whole name, and the target
-			 * refuses to delete one RRset. With the version of ANY,
-			 * its old records would pass for the result of that
-			 * deletion, and the target for a holder.
-			 * Test: test_repair_of_a_name.
+			 * Withhold each version that covers a refused RRset, or
+			 * its old records would seem current.
 			 */
 			bool is_covered =
 			    type == rrset->type || type == TYPE_ANY;
 			/*
-			 * But a new target that always refuses one RRset would
-			 * then never reach the floor at this name, and never
-			 * get its marker. It may have ANY once the RRset has a
-			 * higher version (doc/design/SYNC.md 2, rule 8).
-			 * Test: test_repair_of_a_name, "ANY for a fill".
+			 * A joining copy needs ANY to reach the floor. It may
+			 * have it once the RRset has a higher version (rule 8).
 			 */
 			bool stays_behind =
 			    is_filling &&
@@ -514,20 +459,13 @@ accepted_versions(const struct repair *repair, struct diff_name *name)
 static int
 write_separately(struct repair *repair, struct diff_name *name)
 {
-	/*
-	 * A client has replaced a CNAME by an address. The server ignores the
-	 * address while it has the CNAME (RFC 2136 3.4.2.2), so delete first.
-	 * Test: test_repair_of_a_name, "CNAME to address".
-	 */
+	/* Delete first: a CNAME excludes other data (RFC 2136 3.4.2.2). */
 	int rcode = write_each(repair, name, true), refusal = RCODE_NOERROR;
 	struct stamp stamp = write_of(repair, name)->stamp;
 
 	/*
-	 * The server refuses to delete an address that a CNAME is to replace.
-	 * It would ignore the CNAME, but accept its stamp. Different records at
-	 * one version are a conflict that no pass repairs, so stop here.
-	 * Without a CNAME, the additions do not depend on the deletions.
-	 * Test: test_repair_of_a_name, "CNAME is blocked".
+	 * Stop after a refused deletion if a CNAME is involved. The server
+	 * would ignore the new record but accept its stamp, causing a conflict.
 	 */
 	if (is_refusal(rcode) && !replaces_cname(repair, name))
 		refusal = rcode;
@@ -541,11 +479,7 @@ write_separately(struct repair *repair, struct diff_name *name)
 
 	if (refusal != RCODE_NOERROR) {
 		/*
-		 * A client has renewed an RRset with the same records, so only
-		 * its version is missing. The target must not stay behind on it
-		 * because it refuses another RRset. An unchanged stamp is not
-		 * written, or every retry would cost the server an update.
-		 * Test: test_repair_of_a_name, "other version".
+		 * Write the versions of the other RRsets, if any are missing.
 		 */
 		stamp = accepted_versions(repair, name);
 		if (!version_stamps_equal(&stamp, &name->guard))
@@ -553,11 +487,7 @@ write_separately(struct repair *repair, struct diff_name *name)
 		return refusal;
 	}
 	rcode = write_rrset(repair, name, NULL, &stamp);
-	/*
-	 * This message has only the stamp, so a refusal concerns every name. No
-	 * RRset has described it, so the status would give no reason.
-	 * Test: test_repair_of_a_name, "stamp refused".
-	 */
+	/* A refusal of the stamp alone concerns every name. */
 	if (is_refusal(rcode))
 		fail_permission(repair->session, repair->target, rcode);
 	return rcode;
@@ -575,13 +505,7 @@ count_result(struct repair *repair, struct diff_name *name, int rcode)
 		targets_add(&write_of(repair, name)->refused, repair->target);
 		repair->nrefused++;
 	} else if (metadata_is_guard_rcode(rcode) && !name->is_persistent) {
-		/*
-		 * Clients changed the name between the transfers, and again
-		 * before our write. It is busy, and a healthy target must not
-		 * be shown as behind for that. A name that differed throughout
-		 * does not count: its target really is behind.
-		 * Test: test_busy_name_is_not_behind.
-		 */
+		/* The name is busy, so the target does not count as behind. */
 		repair->noverlapped++;
 	}
 }
@@ -593,19 +517,14 @@ check_zone(struct repair *repair)
 {
 	int rcode;
 
-	/*
-	 * A batch with one busy name is halved several times. Another check for
-	 * each failing half would only add messages.
-	 * Test: test_failed_batch, "one stamp has changed".
-	 */
+	/* Check once per batch, however often it is halved. */
 	if (repair->kind == REPAIR_PLAIN || repair->is_checked)
 		return true;
 	metadata_add_permission_check(begin_update(repair), repair->diff->zone);
 	rcode = session_exchange(repair->session, repair->target);
 	repair->is_checked = true;
 	repair->is_obsolete = metadata_is_guard_rcode(rcode);
-	/* Another mux has advanced the marker. The target is healthy, and must
-	 * not be shown as failed; the next pass plans its repair again. */
+	/* A changed marker is no fault: the next pass plans again. */
 	if (!repair->is_obsolete)
 		fail_permission(repair->session, repair->target, rcode);
 	return is_running(repair);
@@ -620,18 +539,13 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 	int rcode;
 	size_t i;
 
-	/*
-	 * No name was pending, or all were written separately. The message
-	 * would have only the marker's guard.
-	 * Test: test_repair_of_a_name, "other CNAME".
-	 */
 	if (count == 0 || !is_running(repair))
 		return;
 	for (i = 0; i < count; i++)
 		/*
-		 * A client updates a name after the transfer. Without a guard,
-		 * the repair would put the older records back over that update.
-		 * Test: test_repair_of_a_name.
+		 * Guard each name. Suppose that a client updates it after the
+		 * transfer: the repair would put the older records back. Test:
+		 * test_repair_of_a_name.
 		 */
 		add_stamp(
 		    repair, builder, MSG_PREREQ, names[i], &names[i]->guard);
@@ -645,27 +559,15 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 		    &write_of(repair, names[i])->stamp);
 	}
 	rcode = session_exchange(repair->session, repair->target);
-	/*
-	 * Another mux has advanced the marker, or the server refuses our key.
-	 * Every batch would be halved down to single names, and all would fail.
-	 * Test: test_failed_batch, "marker has changed".
-	 */
+	/* Do not halve a batch if every name would fail. */
 	if (is_error_response(rcode) && !check_zone(repair))
 		return;
 	if (rcode != RCODE_NOERROR && rcode != SESSION_FAILED && count > 1) {
-		/*
-		 * An UPDATE is atomic, so one name that is busy or refused
-		 * would keep the whole batch from being repaired.
-		 * Test: test_failed_batch, "one stamp has changed".
-		 */
+		/* Isolate the name that fails, since an UPDATE is atomic. */
 		write_batch(repair, names, count / 2);
 		write_batch(repair, names + count / 2, count - count / 2);
 	} else if (is_refusal(rcode)) {
-		/*
-		 * The server's policy allows A records, but no AAAA. A name
-		 * that has both must still get its A record.
-		 * Test: test_refused_rrset_does_not_hold_back_the_others.
-		 */
+		/* The server may still accept some of the name's RRsets. */
 		count_result(
 		    repair, names[0], write_separately(repair, names[0]));
 	} else {
@@ -684,11 +586,7 @@ write_round(struct repair *repair)
 	struct diff_name *batch[BATCH_MAX];
 	size_t next = 0, count, nwritten;
 
-	/*
-	 * A name that was refused in the last round may succeed in this one,
-	 * and must then not fail the target.
-	 * Test: test_failed_batch, "second round".
-	 */
+	/* Count only the last round, in which a refused name may succeed. */
 	repair->nrefused = repair->noverlapped = 0;
 	repair->has_progress = false;
 	batch_init(&repair->batch);
@@ -705,12 +603,8 @@ write_round(struct repair *repair)
 				write_of(repair, name), repair->target))
 				continue;
 			/*
-			 * A client has replaced an address by a CNAME, or the
-			 * reverse. A batch is in the order of the types, so the
-			 * addition may come first, and be ignored. In a signed
-			 * zone, Knot also drops a CNAME if the same message
-			 * deletes a record of that name.
-			 * Test: test_every_kind_of_missed_change_is_repaired.
+			 * Use separate messages around a CNAME. In one, the
+			 * addition may come first, or be dropped by Knot.
 			 */
 			if (replaces_cname(repair, name))
 				count_result(repair, name,
@@ -741,10 +635,8 @@ repair_names(struct repair *repair)
 			    repair->diff, name, repair->target, &name->guard);
 	}
 	/*
-	 * An empty BIND gets an MX record before the address of its host, and
-	 * refuses it. "ddns-muxctl sync" would fail, although the same write
-	 * succeeds now. So repeat for as long as something new is accepted.
-	 * Test: test_sync_from_fills_bind_although_an_mx_precedes_its_address.
+	 * Repeat while there is progress, because records depend on each other.
+	 * BIND refuses an MX record until its host has an address.
 	 */
 	do
 		write_round(repair);
@@ -774,10 +666,9 @@ repair_purge_batch(struct repair *repair)
 	expired = repair->diff->expired[repair->target] + repair->next_expired;
 	builder = begin_update(repair);
 	/*
-	 * A client updates one of these names after the transfer. Without a
-	 * guard we would delete its new stamp, and the update would lose its
-	 * version. After a failed guard, the batch is left to the next pass.
-	 * Test: test_purge_is_guarded.
+	 * Guard each stamp, and leave a failed batch to the next pass. Suppose
+	 * that a client updates the name after the transfer: that update would
+	 * lose its version. Test: test_purge_is_guarded.
 	 */
 	for (i = 0; i < count; i++)
 		metadata_add_stamp(builder, MSG_PREREQ, repair->diff->zone,
@@ -786,11 +677,7 @@ repair_purge_batch(struct repair *repair)
 		metadata_add_stamp(builder, MSG_UPDATE, repair->diff->zone,
 		    &expired[i].hash, &none);
 	rcode = session_exchange(repair->session, repair->target);
-	/*
-	 * The server's database fails each deletion. The stamps would
-	 * accumulate without a trace in the status or the log.
-	 * Test: test_purge_that_fails_is_reported.
-	 */
+	/* Report a refusal, or stamps would accumulate unnoticed. */
 	if (is_refusal(rcode))
 		fail_permission(repair->session, repair->target, rcode);
 	end_batch(repair, start_us, rcode == RCODE_NOERROR);

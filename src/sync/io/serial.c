@@ -17,11 +17,7 @@ serial_write(struct session *session, size_t target, const struct rr *soa,
 	name_read(&rr.rdata, &rname);
 	(void)rd_u32(&rr.rdata);
 	timers = rd_bytes(&rr.rdata, SOA_TIMERS_LEN);
-	/*
-	 * A faulty target has sent an SOA record that ends early, so there are
-	 * no timers to copy.
-	 * Test: test_truncated_soa_is_not_written.
-	 */
+	/* Reject a truncated SOA record. */
 	if (timers == NULL)
 		return RCODE_FORMERR;
 	wr_init(&writer, rdata, sizeof(rdata));

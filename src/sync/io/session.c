@@ -98,11 +98,8 @@ session_begin(
 		struct addr addr = addr_table_get(session->addrs, t);
 
 		/*
-		 * A target's host name now resolves to another server. Over the
-		 * old connection, the pass would read the old server's serial.
-		 * The address changes only here, so that no pass transfers from
-		 * one server and then repairs another.
-		 * Test: test_new_address_gets_a_new_connection.
+		 * Follow a new address only here, so that no pass reads one
+		 * server and repairs another.
 		 */
 		if (!addr_eq(&addr, &session->conns[t].addr))
 			disconnect(&session->conns[t]);
@@ -128,11 +125,7 @@ session_fail(struct session *session, size_t target, const char *fmt, ...)
 	vsnprintf(session->errors[target], SESSION_ERROR_SIZE, fmt, ap);
 	va_end(ap);
 	targets_remove(&session->targets, target);
-	/*
-	 * A response may still arrive. On the same connection, the next pass
-	 * would take it for the response to its own request, and fail again.
-	 * Test: test_failed_target_loses_its_connection.
-	 */
+	/* Keep a late response from being mistaken for the next one. */
 	disconnect(&session->conns[target]);
 }
 
@@ -165,31 +158,21 @@ send_request(struct session *session, size_t target, size_t len)
 		session_fail(session, target, "cannot sign the request");
 		return;
 	}
-	/*
-	 * The host name has not been resolved. The error of the socket would
-	 * not tell the operator that.
-	 * Test: test_missing_address_is_named.
-	 */
+	/* Name an unresolved host, which the socket's error would not. */
 	if (conn->addr.sa.sa_family == AF_UNSPEC) {
 		session_fail(
 		    session, target, "%s has no usable address", conf->host);
 		return;
 	}
 	/*
-	 * While we repaired another target, this server may have closed the
-	 * idle connection. Requests are not retried, so a healthy target would
-	 * fail with "connection closed".
-	 * Test: test_idle_connection_is_not_reused.
+	 * Replace an idle connection. The server may have closed it, and
+	 * requests are not retried.
 	 */
 	if (mono_us() - conn->active_us >= REUSE_US)
 		disconnect(conn);
 	conn->active_us = conn->start_us = mono_us();
 	conn->received = 0;
-	/*
-	 * An earlier transfer broke off. If the server now closes the
-	 * connection during a query, that must not be blamed on an AXFR.
-	 * Test: test_only_a_transfer_is_reported_as_aborted.
-	 */
+	/* Forget an aborted transfer, so that no error is blamed on it. */
 	conn->xfr.state = XFR_REQUESTED;
 	conn->in = (struct stream_in){
 	    .buf = conn->in_buf, .cap = sizeof(conn->in_buf)};
@@ -217,10 +200,8 @@ handle_ready(struct session *session, size_t target)
 		session_fail(session, target, "TCP: %s", strerror(errno));
 	} else if (io == STREAM_CLOSED && conn->xfr.state == XFR_STARTED) {
 		/*
-		 * PowerDNS sends the SOA, and then closes the connection if 100
-		 * records exceed one message, or if one is malformed.
-		 * "Connection closed" would point the operator to the network.
-		 * Test: test_large_records_on_powerdns_are_diagnosed.
+		 * PowerDNS closes the connection after the SOA if 100 records
+		 * exceed one message, or if one is malformed.
 		 */
 		session_fail(session, target,
 		    "AXFR aborted by the server; see its log. For large "
@@ -230,8 +211,10 @@ handle_ready(struct session *session, size_t target)
 		session_fail(
 		    session, target, "connection closed by the server");
 	} else if (conn->out.start == conn->out.end) {
-		/* PowerDNS uses Nagle's algorithm, and holds the rest of its
-		 * response until our ACK. A delayed ACK would cost 40 ms. */
+		/*
+		 * Acknowledge at once, or Nagle's algorithm delays the rest of
+		 * PowerDNS's response by 40 ms.
+		 */
 		sock_quickack(conn->fd);
 	}
 	conn->active_us = mono_us();
@@ -262,28 +245,15 @@ poll_targets(struct session *session, target_set targets, unsigned max_idle,
 		    UINT64_C(1000) *
 		    mono_min(session->conf->targets[t].timeout_ms,
 			session->timeout_max_ms);
-		/*
-		 * A firewall drops our SYN. Only a server that has the request
-		 * can be busy reading the zone, so do not hold up the pass for
-		 * the long limit of a transfer.
-		 * Test: test_only_a_connected_server_gets_time_for_a_transfer.
-		 */
+		/* Only a server that has the request gets the long limit. */
 		uint64_t idle_us =
 		    conn->out.sent > 0 ? max_idle * unit_us : unit_us;
-		/*
-		 * A server sends records without end. It is never idle, so
-		 * without this limit the pass would never end either.
-		 * Test: test_endless_transfer_times_out.
-		 */
+		/* Limit an endless response, which is never idle. */
 		bool is_too_long =
 		    conn->active_us - conn->start_us >= max_duration * unit_us;
 		bool is_ready = pfd++->revents != 0;
 
-		/*
-		 * The main thread has found the target down, or the worker is
-		 * stopping. A reload would otherwise wait for our timeout.
-		 * Test: test_unusable_target_is_not_awaited.
-		 */
+		/* Stop waiting if the target is down or the worker stops. */
 		if (!targets_contain(session->usable, t))
 			session_fail(session, t, "down or disabled");
 		else if (is_too_long)
@@ -312,11 +282,8 @@ session_accepts_response(const struct forward_response *response)
 	if (response->kind == FORWARD_VALID)
 		return true;
 	/*
-	 * Knot's ACL denies one type, and Knot does not sign the refusal. As an
-	 * invalid response, it would fail the whole target, blame the key, and
-	 * stop the repair of all other RRsets. A forged refusal only causes a
-	 * retry.
-	 * Test: test_only_refusals_may_be_unsigned, "unsigned REFUSED".
+	 * Accept an unsigned refusal, which Knot sends if its ACL denies a
+	 * type. A forged one only causes a retry.
 	 */
 	return response->cause == TSTAT_UNSIGNED &&
 	       (response->rcode == RCODE_NOTAUTH ||
@@ -335,11 +302,7 @@ session_exchange(struct session *session, size_t target)
 	    sent.time_signed};
 	struct forward_response response;
 
-	/*
-	 * The target has failed earlier in this pass, and callers do not check
-	 * after each step. It must get no further write from that plan.
-	 * Test: test_failed_target_loses_its_connection.
-	 */
+	/* Send nothing to a failed target; callers rely on this check. */
 	if (!targets_contain(session->targets, target))
 		return SESSION_FAILED;
 	if (!metadata_end_request(&session->builder, &request))
@@ -364,10 +327,8 @@ session_exchange(struct session *session, size_t target)
 		return SESSION_FAILED;
 	}
 	/*
-	 * An attacker may have injected the unsigned refusal. Its records must
-	 * not be read as a serial or a marker, and the real response, which may
-	 * follow, must not be taken for that of the next request.
-	 * Test: test_unsigned_refusal_gives_only_its_rcode.
+	 * Discard the records and the connection of an unsigned refusal. It may
+	 * be forged, and the real response may follow.
 	 */
 	if (response.kind != FORWARD_VALID) {
 		disconnect(conn);
@@ -509,11 +470,7 @@ yield_if_overdue(struct session *session, target_set running, uint64_t start_us)
 	uint64_t received = 0, due_us, now_us = mono_us();
 	size_t t;
 
-	/*
-	 * A large zone takes long even on a healthy server, and with a fixed
-	 * limit it would always be abandoned. The target that has sent the most
-	 * shows the size, also for one that is still reading its database.
-	 */
+	/* Allow more time for a large zone, judged by the longest transfer. */
 	TARGETS_FOREACH (t, session->targets) {
 		if (session->conns[t].received > received)
 			received = session->conns[t].received;
@@ -552,21 +509,12 @@ session_read_zone(
 			if (!read_transfer(session, t, receiver))
 				targets_remove(&running, t);
 		}
-		/*
-		 * One server stalls in the transfer of one zone. There is only
-		 * one sync thread, so all other repairs would wait for the
-		 * timeout, which can be a minute or more.
-		 * Test: test_overdue_transfer_is_abandoned_without_an_error.
-		 */
+		/* Do not let a stalled server hold up the only sync thread. */
 		yield_if_overdue(session, running & session->targets, start_us);
 		running &= session->targets;
 	}
 	assert(!targets_overlap(session->abandoned, session->targets));
-	/*
-	 * The rest of an abandoned transfer is still arriving. The next zone's
-	 * SOA query would read it as its response, and fail the target.
-	 * Test: test_overdue_transfer_is_abandoned_without_an_error.
-	 */
+	/* Discard the rest of any abandoned transfer. */
 	session_disconnect(session);
 }
 
@@ -586,11 +534,7 @@ session_transfer(struct session *session, struct diff *diff)
 	size_t t;
 
 	diff->zone = session->zone;
-	/*
-	 * Digests are comparable only under one key. With a new key, every name
-	 * would seem to have changed since the baseline or the first transfer.
-	 * Test: test_key_of_a_baseline_is_kept.
-	 */
+	/* Keep the key of earlier digests, so that they stay comparable. */
 	if (!diff->is_second && diff->baseline == NULL)
 		arc4random_buf(diff->key, sizeof(diff->key));
 	session_read_zone(session, &receiver);
@@ -600,8 +544,7 @@ session_transfer(struct session *session, struct diff *diff)
 		TARGETS_FOREACH (t, session->targets)
 			session_fail(session, t, "out of memory");
 	}
-	/* A target has sent so many differing names that diff_end_first() has
-	 * left it out. Unless it fails, it would seem to have no difference. */
+	/* Fail the targets that were left out, or they would seem equal. */
 	TARGETS_FOREACH (t, diff->too_large & session->targets)
 		fail_comparison(session, t, diff);
 }

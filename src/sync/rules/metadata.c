@@ -135,12 +135,7 @@ metadata_parse_stamp(struct rd rdata, struct stamp *stamp)
 	}
 	if (stamp->count == 0)
 		return false;
-	/*
-	 * A tool rewrites a stamp with the same values in another form. Our
-	 * guard has the canonical form, so every write of the name would fail
-	 * without a visible cause. As a malformed stamp, it is reported.
-	 * Test: test_only_canonical_stamps_parse.
-	 */
+	/* Require the canonical form, since no guard would match another. */
 	encode_stamp(stamp, &encoded);
 	return name_eq(&name, &encoded) && version_newest(stamp) <= VERSION_MAX;
 }
@@ -203,11 +198,7 @@ metadata_add_marker(struct builder *builder, enum msg_section section,
 	struct name owner = metadata_owner(zone, NULL);
 	uint8_t rdata[MARKER_SIZE];
 
-	/*
-	 * Unlike a CNAME, a TXT record does not replace its predecessor.
-	 * Without the deletion, the first checkpoint would leave two markers.
-	 * Test: test_guards_and_writes_follow_rfc2136.
-	 */
+	/* Delete the old marker, which a TXT record does not replace. */
 	if (section == MSG_UPDATE || !marker_exists(marker))
 		add_record(builder, section, &owner, TYPE_TXT, NULL, 0);
 	if (marker_exists(marker))

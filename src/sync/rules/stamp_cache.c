@@ -3,12 +3,7 @@
 
 #include "lib/base/siphash.h"
 
-/*
- * A delegated name is in two zones. Unless the zone is part of the ID, an
- * update in the child that one target misses would make updates of that name
- * fail in the parent.
- * Test: test_remembered_versions, "another zone".
- */
+/* The ID includes the zone, because a delegated name is in two zones. */
 static uint64_t
 make_id(const struct stamp_cache *cache, const struct txn *txn,
     const struct txn_name *name)
@@ -47,8 +42,9 @@ stamp_cache_store(
 		struct stamp_cache_entry entry = {
 		    make_id(cache, txn, name), now_us, name->stamp};
 
-		/* A name that is only in the prerequisites has no new version,
-		 * and would only evict an entry that has. */
+		/*
+		 * A name that is only in the prerequisites has no new version.
+		 */
 		if (name->is_updated)
 			*find_entry(cache, entry.id) = entry;
 	}
@@ -66,19 +62,14 @@ stamp_cache_has_newer(
 		const struct stamp_cache_entry *entry = find_entry(cache, id);
 
 		/*
-		 * The only target with an update is restored, and a pass then
-		 * finds all copies equal. That version is gone, and must not
-		 * make updates of the name fail in every later outage.
-		 * Test: test_remembered_versions, "converged since".
+		 * Ignore an entry from before the copies were found equal. A
+		 * restore may have removed that version for good.
 		 */
 		if (entry->id != id || entry->at_us < since_us)
 			continue;
 		/*
-		 * B misses updates of two types, and gets only the later one
-		 * before A goes down. By its newest version alone, B would seem
-		 * complete, so each type is compared. The count is in shared
-		 * memory, and so is not trusted.
-		 * Test: test_remembered_versions, "an older type".
+		 * Compare each type, since an earlier update may be missing.
+		 * The count is in shared memory, and is not trusted.
 		 */
 		for (i = 0; i < entry->stamp.count && i < STAMP_TYPES_MAX;
 		     i++) {

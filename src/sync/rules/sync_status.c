@@ -18,10 +18,9 @@ sync_status_state(const struct sync_status *status)
 	if (state > SYNC_FAILED)
 		return SYNC_UNVERIFIED; /* shared memory is not trusted */
 	/*
-	 * A pass transfers the zone, B then misses an update, and the pass
-	 * publishes "in sync". So a result holds only if the last miss came
-	 * before the start of its pass.
-	 * Test: test_miss_withdraws_the_result.
+	 * A result holds only if its pass began after the last miss. Suppose
+	 * that B misses an update between the transfer and the result. Test:
+	 * test_miss_withdraws_the_result.
 	 */
 	if (is_withdrawn && (state == SYNC_IN_SYNC || state == SYNC_CONFLICT))
 		return SYNC_UNVERIFIED;
@@ -33,20 +32,14 @@ rank(const struct sync_status *status)
 {
 	switch (sync_status_state(status)) {
 	case SYNC_IN_SYNC:
-		/*
-		 * A client adds a record, and then queries it. A target whose
-		 * hint is still queued would deny that the record exists.
-		 * Test: test_target_with_hints_is_second_best.
-		 */
+		/* A target with queued hints lacks the latest records. */
 		return status->hints > 0 ? RANK_FEW_DIFFERENCES : RANK_IN_SYNC;
 	case SYNC_CONFLICT:
 		return RANK_FEW_DIFFERENCES;
 	case SYNC_UNVERIFIED:
 		/*
-		 * An operator adds an empty server, and the reload makes all
-		 * targets unverified. Queries must go to one that was in sync
-		 * before, and that has gone longest without a miss.
-		 * Test: test_best_targets_of_innermost_zone.
+		 * Prefer a target that was once in sync, since a new one may be
+		 * empty, and then the one with the oldest miss.
 		 */
 		if (status->verified_s == 0)
 			return RANK_NEVER_VERIFIED + status->missed_us;
@@ -122,19 +115,15 @@ sync_status_writable(const struct sync_status *table, const struct conf *conf,
 		targets_add(&stored, t);
 		markers[t] = load_marker(&status[t].marker);
 		/*
-		 * A pass stores the floor only with the targets that it has
-		 * read. If B has just returned, its entry has an older floor,
-		 * by which an outdated copy would seem to take updates. So the
-		 * highest counts.
+		 * Take the highest floor: a target that was down has an old
+		 * one.
 		 */
 		if (status[t].known.purged >= known.purged)
 			known = load_marker(&status[t].known);
 	}
 	/*
-	 * A target refuses transfers, so no pass has read its marker. Updates
-	 * query the marker, and work. If the target counted as unmarked, the
-	 * status would claim that they fail.
-	 * Test: test_target_without_a_stored_marker_is_writable.
+	 * Assume that an unread marker is current, because updates work on a
+	 * target that refuses only transfers.
 	 */
 	if (targets_is_empty(stored))
 		return read;
