@@ -131,9 +131,8 @@ print_heading(const struct session *session, target_set targets, size_t source)
 
 /*
  * Orders the groups of records, each given by the targets that have its
- * records. If only a TTL differs, the same data is both deleted and added. A
- * deletion ignores the TTL (RFC 2136 2.5.4), and would remove the added record
- * again. So the groups that the source lacks come first.
+ * records. Those that the source lacks come first. Suppose that only a TTL
+ * differs: a later deletion would remove the added record (RFC 2136 2.5.4).
  * Test: test_sync_dry_run_prints_the_changes.
  */
 static bool

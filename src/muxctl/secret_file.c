@@ -44,12 +44,8 @@ has_only_secret(const struct conf_key_file *file, const char *secret)
 }
 
 /*
- * Returns why an existing file cannot be used, or NULL if it has the secret.
- *
- * An operator exports a new key to the file of the old one, and Kea then keeps
- * its old configuration, for example because the new one has an error. If the
- * file had been replaced, Kea would sign with the old name and the new secret
- * after its next restart. Test: test_secret_file_is_never_modified.
+ * Returns why an existing file cannot be used, or NULL if it has the secret. It
+ * is never replaced, because Kea's current configuration may still name it.
  */
 static const char *
 check_existing(const char *path, const char *secret)

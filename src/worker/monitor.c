@@ -379,11 +379,8 @@ detect_silence(struct monitor *monitor, size_t t, uint64_t now_us)
 	struct monitor_target *monitored = &monitor->states[t];
 
 	/*
-	 * Our secret is wrong, so the target has answered a poll over UDP with
-	 * an unsigned error. That datagram could be forged, so the poll has no
-	 * result until it times out. If that time counted as silence, we would
-	 * report an outage instead of the wrong secret.
-	 * Test: test_wrong_secret_over_udp_is_not_an_outage.
+	 * An invalid response is not silence, although its poll has no result
+	 * yet. A wrong secret must not be reported as an outage.
 	 */
 	if (target_last_invalid_us(monitor->targets[t]) >
 	    monitored->unanswered_us)
@@ -411,11 +408,8 @@ end_poll(struct monitor *monitor, const struct monitor_job *job,
 
 	if (!query->has_response) {
 		/*
-		 * PowerDNS handles the requests of a connection one at a time.
-		 * A poll that was sent behind slow updates can thus time out
-		 * while the target responds to those. If every timeout counted,
-		 * we would stop using a target that is merely busy.
-		 * Test: test_poll_that_times_out_behind_updates_is_ignored.
+		 * A timeout alone is no outage. PowerDNS handles requests in
+		 * order, so a poll can time out behind slow updates.
 		 */
 		if (result->is_unreachable)
 			set_health(monitor, t, PROBE_DOWN, job);
@@ -514,10 +508,8 @@ end_write_test(
 	size_t t = job->result.target;
 
 	/*
-	 * PowerDNS closes the connection if it cannot write, and a lost
-	 * connection requests a round. Without a pause, each failed test would
-	 * start the next, and keep interrupting the other requests.
-	 * Test: test_failed_write_test_is_repeated_after_a_pause.
+	 * Pause after a failed write. PowerDNS then closes the connection,
+	 * which requests the next round.
 	 */
 	if (probe_has_failed_write(job->result.steps))
 		monitor->states[t].pause_end_us = now_us + CHECK_US;

@@ -90,8 +90,8 @@ is_same_key(const struct conf *conf, const struct conf_tsig *a,
 }
 
 /*
- * Two containers restart, and swap their addresses. If both accept the same
- * key, each is taken for the other, and edits of the edit source are undone.
+ * Warns about targets that share a key. Suppose that two containers swap their
+ * addresses. Each is mistaken for the other, and the source's edits are undone.
  * Test: test_check_warns_of_a_key_that_host_names_share.
  */
 static void

@@ -62,10 +62,8 @@ is_repetition(
 }
 
 /*
- * Returns the index of the oldest entry of the key that has the most entries.
- * One key fills the list, and then two of Kea's updates fail. If the oldest of
- * all entries were evicted, Kea's new problems would displace its earlier ones.
- * Test: test_key_keeps_its_share_in_any_order.
+ * Returns the index of the oldest entry of the key that has the most entries,
+ * so that one key cannot crowd out the others.
  */
 static size_t
 find_evicted(const struct problem_list *list)

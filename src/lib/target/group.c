@@ -69,11 +69,7 @@ group_is_compatible(const struct request *one, const struct request *other)
 		return false;
 	if (DNS_OPCODE(one->msg.flags) == OPCODE_QUERY)
 		return true;
-	/*
-	 * One key keeps sending writes that the server refuses. If they were
-	 * grouped with those of other keys, all would have to be sent twice.
-	 * Test: test_compatible_writes, "another key".
-	 */
+	/* Keep keys apart, so that the refusals of one delay no other. */
 	if (one->client != other->client)
 		return false;
 	return has_same_guard(one, other);
@@ -131,20 +127,17 @@ is_independent(const struct group *group, const struct request *write)
 
 	while (next_record(&reader, &rr)) {
 		/*
-		 * Two writes claim one name. A server tests all prerequisites
-		 * before it changes anything (RFC 2136 3.2), so both would
-		 * succeed. A delegation or a DNAME also affects the names below
-		 * it.
-		 * Test: test_members_are_independent, "same name".
+		 * Keep related names apart, including those below a delegation
+		 * or DNAME. Suppose that two writes claim one name. All
+		 * prerequisites are tested first (RFC 2136 3.2), so both would
+		 * succeed. Test: test_members_are_independent, "same name".
 		 * Test: test_members_are_independent, "below".
 		 */
 		if (is_related(group, &rr.owner))
 			return false;
 		/*
-		 * BIND refuses an MX record whose mail server is in the zone
-		 * but has no address. It would accept the record if a later
-		 * member added that address.
-		 * Test: test_members_are_independent, "MX".
+		 * Add nothing after an MX record. BIND's check of its mail
+		 * server's address would see the later members.
 		 */
 		if (rr.type == TYPE_MX)
 			return false;
@@ -198,9 +191,8 @@ group_build(struct group *group)
 	for (i = 0; i < group->nmembers; i++) {
 		const struct request *member = group->members[i];
 		/*
-		 * Only the first member supplies the marker's guard. PowerDNS
-		 * and BIND respond with NXRRSET if it is repeated.
-		 * Test: test_message_has_the_marker_guard_once.
+		 * Send the marker's guard once. PowerDNS and BIND respond with
+		 * NXRRSET if it is repeated.
 		 */
 		size_t start =
 		    i == 0 ? member->msg.prereq_start : member->guard_end;

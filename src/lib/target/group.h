@@ -22,7 +22,6 @@
  * records that do not exist takes no time, and so raises the limit. The first
  * group of real deletions, at 180 ms each, must still end within the default
  * timeout.
- * Test: test_each_operation_has_its_limit.
  */
 #define GROUP_MEMBERS_MAX 16
 /* The most prerequisite and update records of a group. Kea's writes have up to

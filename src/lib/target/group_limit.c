@@ -41,18 +41,10 @@ group_limit_init(struct group_limit *limit, uint64_t timeout_us)
 static uint64_t
 budget_us(const struct group_limit *limit)
 {
-	/*
-	 * On an SD card, a commit takes 300 ms, however small it is. A constant
-	 * budget would allow no groups where they help most.
-	 * Test: test_size_follows_the_duration, "slow commit".
-	 */
+	/* Scale with a single write, since groups help most on slow disks. */
 	uint64_t wanted_us = BUDGET_WRITES * limit->single_us + BUDGET_US;
 
-	/*
-	 * A deletion takes more than half of the timeout. A group of two would
-	 * always time out, while a single write succeeds.
-	 * Test: test_size_follows_the_duration, "near the timeout".
-	 */
+	/* Stay within the timeout, even if that allows no groups. */
 	return mono_min(wanted_us, limit->timeout_us / GROUPS_PER_TIMEOUT);
 }
 
@@ -61,11 +53,7 @@ budget_us(const struct group_limit *limit)
 static unsigned
 extrapolate(unsigned nrecords, uint64_t duration_us, uint64_t allowed_us)
 {
-	/*
-	 * Two responses are read at once, so the second write seems to have
-	 * taken no time. That must not lift the limit altogether.
-	 * Test: test_growth_is_bounded.
-	 */
+	/* Limit the growth: responses read together seem to take no time. */
 	if (duration_us * GROWTH_MAX <= allowed_us)
 		return nrecords * GROWTH_MAX;
 	return (unsigned)(nrecords * allowed_us / duration_us);
@@ -114,12 +102,7 @@ group_limit_add_sample(
 
 		if (sample->size.records[i] == 0)
 			continue;
-		/*
-		 * In a burst, a single write goes ahead of each large group. If
-		 * its small size lowered the limit, the groups would never
-		 * grow.
-		 * Test: test_small_sample_lowers_the_limit_only_if_slow.
-		 */
+		/* Do not lower the limit merely because a write was small. */
 		if (max < limit->max.records[i] && !has_slowed)
 			continue;
 		limit->max.records[i] = max;

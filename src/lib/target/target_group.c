@@ -42,12 +42,7 @@ find_compatible(struct pending *from, const struct request *req)
 
 	for (pending = from; pending != NULL;
 	     pending = TAILQ_NEXT(pending, link)) {
-		/*
-		 * The server never responds to one marker query. If its
-		 * followers counted, a steady load would make all later queries
-		 * follow it.
-		 * Test: test_lost_query_is_not_shared_for_ever.
-		 */
+		/* Skip followers, or one lost response would hold up all. */
 		if (pending->is_follower)
 			continue;
 		if (pending->proto == PROTO_TCP &&
@@ -85,27 +80,13 @@ target_group_must_wait(
 	earlier = find_in_flight(target, pending->req);
 	if (earlier == NULL)
 		return false;
-	/*
-	 * Slow deletions allow only small groups, and many more have gathered.
-	 * If the rest waited for each of those groups in turn, other zones
-	 * would pass them each time, and they would expire in the queue.
-	 * Test: test_write_waits_only_once.
-	 */
+	/* Wait only once, or a long queue would expire behind other zones. */
 	if (earlier->sent_us > pending->start_us)
 		return false;
-	/*
-	 * Knot gathers UPDATEs by itself, and starts their commit as soon as
-	 * the previous one ends. A write that waited here would just miss it.
-	 * Test: test_server_that_shares_commits_gets_writes_at_once.
-	 */
+	/* Do not wait if the server gathers UPDATEs by itself, like Knot. */
 	if (group_limit_shares_commits(find_limit(target, pending->req)))
 		return false;
-	/*
-	 * A server is 100 ms away, and commits in 1 ms. Waiting for its
-	 * response would delay each write, so the time on the network does not
-	 * count.
-	 * Test: test_distant_server_gets_writes_at_once.
-	 */
+	/* Wait only for a slow commit, and not for a distant server. */
 	return target->now_us - earlier->sent_us > target->tcp.min_rtt_us;
 }
 
@@ -149,21 +130,13 @@ target_group_measure(struct target *target, const struct pending *last)
 	    .is_single = !last->is_grouped};
 	const struct pending *member;
 
-	/*
-	 * A query that follows another has waited for only part of the round
-	 * trip.
-	 * Test: test_distant_server_gets_writes_at_once.
-	 */
+	/* A follower has waited for only part of the round trip. */
 	if (!last->is_follower)
 		tcp->min_rtt_us =
 		    mono_min(tcp->min_rtt_us, target->now_us - last->sent_us);
 	if (DNS_OPCODE(last->req->msg.flags) == OPCODE_UPDATE)
 		tcp->updated_us = target->now_us;
-	/*
-	 * A server rejects a group of slow deletions at once, because one guard
-	 * fails. That must not raise the limit.
-	 * Test: test_rejected_group_does_not_raise_the_limit.
-	 */
+	/* Measure only successes, since a rejection is quick at any size. */
 	if (!is_groupable_write(last->req) ||
 	    !target_is_success(&last->received))
 		return;

@@ -206,11 +206,8 @@ collect_result(struct resolver *resolver, size_t target)
 		    resolve_choose(&result, &resolver->addrs[target],
 			resolved->need == RESOLVER_NEXT_ADDR));
 	/*
-	 * The target has gone down, and the system's resolver now fails too,
-	 * perhaps because it depends on that target. If we dropped the address,
-	 * the target could not be used again until a lookup succeeds. So drop
-	 * it only if the name is known to have no usable address.
-	 * Test: test_address_is_kept_while_the_resolver_fails.
+	 * Drop the address only if the name is known to have none. The system's
+	 * resolver may depend on this target.
 	 */
 	return !resolve_is_inconclusive(&result) &&
 	       set_addr(

@@ -191,12 +191,7 @@ is_left_to_sync(const struct update *update, enum counter anomaly)
 {
 	if (update->zone == NULL)
 		return false;
-	/*
-	 * A pass writes B's first marker between the read and the write of a
-	 * lease. A applies the lease, and our own guard fails on B. A correct
-	 * first start would cause a warning.
-	 * Test: test_guard_that_fails_on_one_server_is_no_warning.
-	 */
+	/* A failed guard is no cause for a warning, unlike a refusal. */
 	if (anomaly == STAT_RCODE_MISMATCH)
 		return update->rcode == RCODE_NOERROR &&
 		       targets_is_empty(
