@@ -77,8 +77,11 @@ found=$(for f in $sources; do
 	    /^\{/ { start = NR }
 	    /^\}/ { if (start && NR - start > 100)
 			printf "%s:%d: %d lines\n", f, start, NR - start
-		    start = 0 }
-	    END { if (NR > 800) printf "%s: %d lines\n", f, NR }' "$f"
+		    start = 0 }' "$f"
+	# With these options, the preprocessor only removes the comments.
+	lines=$(gcc -w -fpreprocessed -dD -E "$f" |
+	    grep -cvE '^(# [0-9]|[[:space:]]*$)')
+	[ "$lines" -le 800 ] || echo "$f: $lines lines of code"
 done)
 [ -z "$found" ] || error "too long: $found"
 exit $failed
