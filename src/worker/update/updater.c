@@ -7,13 +7,35 @@
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
-#include "worker/update/updater_internal.h"
+#include "worker/update/name_table.h"
+#include "worker/update/subrequest.h"
 
 #define DELAY_US 100000 /* between two reads, while a pass repairs a name */
 /* An update waits voluntarily only if its deadline is this far away. */
 #define DELAY_RESERVE_US (3 * DELAY_US)
 /* A decided update waits at least this long for its slower targets. */
 #define STRAGGLER_US 250000
+#define LAG_US 1000000 /* for a target to serve a write that it has applied */
+#define RECENT_WRITES 1021 /* a prime, since versions are even */
+
+/* The updates in flight of one worker. */
+struct updater {
+	struct updater_setup setup;
+	uint64_t timeout_us; /* the longest of any target */
+	uint64_t now_us;
+	target_set enabled, usable; /* enabled contains usable */
+	target_set stalled; /* no response since a request was cancelled */
+	TAILQ_HEAD(, update) updates; /* oldest first */
+	size_t ndecided;
+	uint64_t last_round;
+	struct name_table names;
+	struct subrequest_pool pool;
+	/* A hash table, by version. A collision can cost a pass. */
+	struct recent_write {
+		uint64_t version, at_us;
+		target_set applied;
+	} recent[RECENT_WRITES];
+};
 
 uint64_t
 updater_limit_us(const struct conf *conf)
@@ -49,6 +71,232 @@ updater_free(struct updater *updater)
 	name_table_free(&updater->names);
 	subrequest_pool_free(&updater->pool);
 	free(updater);
+}
+
+/* Returns the targets at which an update's state has this progress. */
+static target_set
+find_at(const struct update *update, enum update_progress progress)
+{
+	target_set targets = TARGETS_EMPTY;
+	size_t t;
+
+	TARGETS_FOREACH (t, update->req->targets) {
+		if (update->targets[t].progress == progress)
+			targets_add(&targets, t);
+	}
+	return targets;
+}
+
+/* Returns the targets that a decided update may still change. */
+static target_set
+find_unfinished(const struct update *update)
+{
+	return find_at(update, PROGRESS_TO_SEND) | update->writing;
+}
+
+/* Targets that miss an update */
+
+/* Returns the targets whose guards can serve for a hint: they have applied the
+ * write during which the update was decided. */
+static target_set
+find_written(const struct update *update)
+{
+	/*
+	 * A applies the write, B rejects it, and the next read confirms it.
+	 * That read has replaced the stamps of the guards with the new ones, so
+	 * a hint for C could only fail. C is left to a pass at once.
+	 * Test: test_write_that_a_read_confirms_leaves_no_hint.
+	 */
+	return update->is_written ? update->applied : TARGETS_EMPTY;
+}
+
+/* Returns the targets that are to get a hint when the update is released. */
+static target_set
+find_to_hint(const struct update *update)
+{
+	target_set rejected =
+	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE) |
+	    fanout_in_class(&update->fanout, OUTCOME_REFUSED);
+
+	if (targets_is_empty(find_written(update)))
+		return TARGETS_EMPTY;
+	/*
+	 * B has refused the write, or its guards have failed. The same message
+	 * would fail again, and would only delay the pass that B needs.
+	 * Test: test_results_that_need_a_pass, "refused by one".
+	 */
+	return targets_without(
+	    update->req->targets, update->applied | rejected);
+}
+
+/* Requests a pass for the targets of a synced zone that may differ because of
+ * the update, and that get no hint. */
+static void
+report_misses(const struct update *update)
+{
+	target_set differing, settled;
+
+	if (update->zone == NULL)
+		return;
+	/*
+	 * Even if no target is known to have the write, the copies may differ.
+	 * One that has timed out may have applied it. And different RCODEs for
+	 * one request reveal an edit, or a target that refuses updates. Without
+	 * a pass, all would still be shown as in sync.
+	 * Test: test_results_that_need_a_pass.
+	 */
+	if (!targets_is_empty(update->applied) ||
+	    fanout_is_divergent(&update->fanout))
+		differing = update->req->targets;
+	else
+		differing = fanout_in_class(&update->fanout, OUTCOME_FAILED);
+	/*
+	 * A slow target is still writing, or will get a hint. If that counted
+	 * as a miss, each update would cause two transfers of the zone.
+	 * Test: test_write_continues_after_the_response.
+	 */
+	settled =
+	    update->applied | find_to_hint(update) | find_unfinished(update);
+	sync_missed(update->zone, targets_without(differing, settled));
+}
+
+/* Notes which targets have applied an update. For a moment, a read that lacks
+ * it there is no miss. */
+static void
+note_write(struct updater *updater, const struct update *update)
+{
+	uint64_t version = update->txn.version;
+
+	if (version != VERSION_NONE)
+		updater->recent[version % RECENT_WRITES] =
+		    (struct recent_write){
+			version, updater->now_us, update->applied};
+}
+
+/* Returns the targets that have just applied a version that a read has found.
+ * With inline signing, BIND serves an update a moment after its response. */
+static target_set
+find_lagging(const struct updater *updater, const struct txn *txn)
+{
+	target_set lagging = TARGETS_EMPTY;
+	const struct txn_name *name;
+
+	for (name = txn->names; name != NULL; name = name->next) {
+		uint64_t version = version_newest(&name->stamp);
+		const struct recent_write *write =
+		    &updater->recent[version % RECENT_WRITES];
+
+		if (write->version == version &&
+		    updater->now_us < write->at_us + LAG_US)
+			lagging |= write->applied;
+	}
+	return lagging & txn->writable;
+}
+
+/* Requests a pass for the targets that a read has not found to be holders. */
+static void
+report_read_misses(
+    const struct updater *updater, const struct update *update, target_set read)
+{
+	target_set responded = read | update->txn.failed;
+	/*
+	 * B lacks the name's previous update, but has a hint for it, or had one
+	 * when the read began. A pass for that would cost a distant target two
+	 * transfers per lease. A hint that fails, or is late, requests its own.
+	 * Test: test_target_with_a_hint_needs_no_pass.
+	 */
+	target_set hinted = update->hinted | sync_hinted(update->zone);
+	target_set lagging = find_lagging(updater, &update->txn);
+
+	sync_missed(update->zone,
+	    targets_without(responded, update->txn.holders | hinted | lagging));
+}
+
+/* Remembers the versions of an acknowledged update that some target lacks; see
+ * txn_view.is_stale. */
+static void
+remember_versions(struct updater *updater, const struct update *update)
+{
+	/*
+	 * Only A applies an update, and its coalesced retry has read nothing.
+	 * The retry's empty stamps would replace those of the original. If A
+	 * then failed, B would give the name to a second client.
+	 * Test: test_version_is_remembered_after_a_retry.
+	 */
+	if (update->zone == NULL || update->is_coalesced)
+		return;
+	/* An update that all targets have would only evict a useful entry. */
+	if (update->applied != update->req->targets)
+		stamp_cache_store(
+		    updater->setup.stamp_cache, &update->txn, mono_us());
+}
+
+/* Compares a finished read with the remembered versions, and sets
+ * view->is_stale and view->may_lag. */
+static void
+recall_versions(const struct updater *updater, const struct update *update,
+    struct txn_view *view)
+{
+	struct stamp_cache *cache = updater->setup.stamp_cache;
+	uint64_t recent_us =
+	    updater->now_us - mono_min(updater->now_us, LAG_US);
+	/*
+	 * Count hints too. Suppose that only A has an update, and does not
+	 * serve it yet. B would give the name to a second client.
+	 * Test: test_lagging_holder_does_not_hide_a_hinted_version.
+	 */
+	target_set suppliers =
+	    update->txn.missing | (update->hinted & updater->enabled);
+
+	/* Ignore a version that nothing can supply, as after a restore. */
+	view->is_stale = !targets_is_empty(suppliers) &&
+			 stamp_cache_has_newer(cache, &update->txn,
+			     sync_converged_us(update->zone));
+	view->may_lag = view->is_stale &&
+			stamp_cache_has_newer(cache, &update->txn, recent_us);
+}
+
+/* Returns whether a decided update can be released: all its targets have
+ * finished, and any hint would be in the order of its names. */
+static bool
+is_settled(const struct update *update)
+{
+	const struct order_entry *name;
+
+	if (!targets_is_empty(find_unfinished(update)))
+		return false;
+	if (targets_is_empty(find_to_hint(update)))
+		return true;
+	/*
+	 * An earlier update of the name still waits for B, and will leave its
+	 * hint later. If ours came first, its guards would fail, because they
+	 * require the earlier version.
+	 * Test: test_hints_keep_the_order_of_a_name.
+	 */
+	for (name = update->names; name != NULL; name = name->next) {
+		if (order_previous(name) != NULL)
+			return false;
+	}
+	return true;
+}
+
+/*
+ * Queues a hint for each target that has missed the write (doc/design/SYNC.md
+ * 2, rule 4). If one does not fit, requests a pass, and sets
+ * update->is_hint_dropped.
+ */
+static void
+hand_off(struct updater *updater, struct update *update)
+{
+	target_set written = find_written(update), dropped;
+
+	if (targets_is_empty(find_to_hint(update)))
+		return;
+	dropped = handoff_add(updater->setup.handoff, update->zone,
+	    find_to_hint(update), &update->txn, targets_first(written),
+	    update->fanout.sent_us);
+	sync_missed(update->zone, dropped);
+	update->is_hint_dropped = !targets_is_empty(dropped);
 }
 
 /* State changes */
@@ -147,7 +395,7 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	update->rcode = route_client_rcode(update->fanout.kind, rcode);
 	update->is_silent =
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
-	updater_miss_report(update);
+	report_misses(update);
 	/*
 	 * A write that all targets have refused exists nowhere. If its version
 	 * were remembered, updates of the name would fail while any target is
@@ -155,7 +403,7 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	 * Test: test_refused_version_is_not_remembered.
 	 */
 	if (rcode == RCODE_NOERROR)
-		updater_miss_remember(updater, update);
+		remember_versions(updater, update);
 	if (update->retry != NULL) {
 		assert(update->retry->state == UPDATE_COALESCED);
 		update->retry->original_rcode = rcode;
@@ -305,7 +553,7 @@ is_first(const struct update *update, target_set *blocked)
 			 * B would keep the record.
 			 * Test: test_slow_target_gets_a_name_in_order.
 			 */
-			*blocked |= updater_find_unfinished(entry->update);
+			*blocked |= find_unfinished(entry->update);
 		}
 	}
 	return true;
@@ -356,7 +604,7 @@ start_attempt(struct updater *updater, struct update *update)
 static void
 submit_requests(struct updater *updater, struct update *update)
 {
-	target_set ready = updater_find_at(update, PROGRESS_TO_SEND), blocked;
+	target_set ready = find_at(update, PROGRESS_TO_SEND), blocked;
 	size_t t;
 
 	if (targets_is_empty(ready) || !is_first(update, &blocked))
@@ -421,7 +669,7 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 	 * Test: test_late_refusal_is_reported_at_once.
 	 */
 	if (update->state == UPDATE_DECIDED)
-		updater_miss_report(update);
+		report_misses(update);
 }
 
 void
@@ -446,6 +694,134 @@ updater_result(
 }
 
 /* Synced zones */
+
+/*
+ * Returns the targets that have responded to all queries of an update's read,
+ * with or without its dry run.
+ *
+ * B has the newest version of a name, but its zone is frozen, so its dry run
+ * hangs. If B counted as unread, the update would be applied to A's outdated
+ * records.
+ * Test: test_slow_dry_run_does_not_hide_a_version.
+ */
+static target_set
+find_read(const struct update *update)
+{
+	target_set read = TARGETS_EMPTY;
+	size_t t;
+
+	TARGETS_FOREACH (t, update->req->targets) {
+		if (update->targets[t].progress == PROGRESS_IDLE)
+			continue; /* its nread is left from an earlier read */
+		if (update->targets[t].nread == txn_count_queries(&update->txn))
+			targets_add(&read, t);
+	}
+	return read;
+}
+
+/* Returns whether a read could end without the targets that are slower. */
+static bool
+has_read_enough(const struct updater *updater, const struct update *update)
+{
+	target_set read =
+	    targets_without(find_at(update, PROGRESS_DONE), update->txn.failed);
+	struct marker known = sync_known_marker(update->zone);
+	struct copies copies = marker_classify(update->txn.markers, read,
+	    update->req->targets & updater->enabled, &known);
+
+	/*
+	 * A applied our write, and B rejected it because another mux wrote
+	 * there first. If only B has been read, we would write again with a
+	 * higher version, and erase the other mux's record. So wait for A.
+	 * Test: test_applied_write_is_not_repeated_on_a_faster_target.
+	 */
+	if (!targets_is_empty(update->applied) &&
+	    !targets_overlap(read, update->applied))
+		return false;
+	/*
+	 * A is slow, and B responds quickly, but is being filled. If B counted,
+	 * the read would end without any target that can take the update.
+	 * Test: test_update_waits_for_a_slow_target_during_a_refill.
+	 */
+	return targets_count(targets_without(copies.writable,
+		   update->txn.pinned)) >= update->fanout.required;
+}
+
+/* Returns when a read ends. Once enough targets have been read, the slower ones
+ * get a grace period, and are then left to a hint or a pass. */
+static uint64_t
+read_due_us(const struct updater *updater, struct update *update)
+{
+	uint64_t deadline_us =
+	    updater->setup.conf->client_deadline_ms * UINT64_C(1000);
+	target_set pending =
+	    find_at(update, PROGRESS_TO_SEND) | find_at(update, PROGRESS_SENT);
+	target_set awaited =
+	    targets_without(pending & updater->usable, update->txn.failed);
+	target_set rejecting =
+	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE);
+
+	/*
+	 * A target that has gone down, or has failed one query, cannot become a
+	 * holder. Waiting for its other responses would only delay the client.
+	 * Test: test_read_does_not_wait_for_a_target_that_is_down.
+	 */
+	if (targets_is_empty(awaited))
+		return MONO_AT_ONCE;
+	/*
+	 * B drops packets, and is not known to be down yet. If each read waited
+	 * for its timeout, Kea would give up. Half of the client's time is left
+	 * for the write.
+	 * Test: test_late_response_to_a_read_is_ignored.
+	 */
+	if (!update->has_grace && has_read_enough(updater, update)) {
+		update->has_grace = true;
+		update->grace_end_us = updater->now_us + deadline_us / 2;
+	}
+	if (!update->has_grace)
+		return MONO_NEVER;
+	/*
+	 * The update has been queued until just before its deadline, and B,
+	 * which has the newest version, responds a moment after A. If the
+	 * deadline ended this first read, the update would be applied to A's
+	 * outdated records.
+	 * Test: test_first_read_outlasts_the_deadline.
+	 */
+	if (update->txn.attempts == 0)
+		return update->grace_end_us;
+	/*
+	 * B has rejected our write, so it probably has a higher version. If the
+	 * deadline ended this read with A's response alone, the update would be
+	 * applied to outdated records.
+	 * Test: test_late_read_waits_for_the_target_whose_guard_has_failed.
+	 */
+	if (targets_overlap(pending, rejecting))
+		return update->grace_end_us;
+	/*
+	 * One slow target has delayed the first read and the write already. If
+	 * it delayed this read too, Kea would time out, although another target
+	 * has responded each time.
+	 * Test: test_second_read_ends_at_the_deadline.
+	 */
+	return mono_min(update->grace_end_us, update->fanout.deadline_us);
+}
+
+/*
+ * Returns whether a read has too few responses, and a target that was down
+ * during the read has returned.
+ *
+ * A host boots while B is switched off, and its own server A starts a moment
+ * after the daemon. The first reads go to B alone, and would wait for B's
+ * timeout, although A is up by then.
+ * Test: test_read_restarts_when_a_target_returns.
+ */
+static bool
+should_restart_read(const struct updater *updater, const struct update *update)
+{
+	return update->state == UPDATE_READING &&
+	       targets_overlap(update->were_down, updater->usable) &&
+	       !has_read_enough(updater, update);
+}
 
 static void
 log_step(const struct update *update, struct txn_step step)
@@ -529,24 +905,23 @@ static void
 end_read(struct updater *updater, struct update *update)
 {
 	struct marker known = sync_known_marker(update->zone);
-	target_set read = updater_read_targets(update);
+	target_set read = find_read(update);
 	struct txn_view view = {.required = update->fanout.required};
 	struct txn *txn = &update->txn;
 	struct txn_step step;
 
 	txn_find_holders(
 	    txn, read, update->req->targets & updater->enabled, &known);
-	updater_miss_report_read(updater, update, read);
-	update->slow |=
-	    targets_without(updater_find_at(update, PROGRESS_SENT) |
-				updater_find_at(update, PROGRESS_TO_SEND),
-		read | txn->failed);
+	report_read_misses(updater, update, read);
+	update->slow |= targets_without(
+	    find_at(update, PROGRESS_SENT) | find_at(update, PROGRESS_TO_SEND),
+	    read | txn->failed);
 	update->applied |= txn->applied;
 	view.behind = sync_behind(update->zone);
 	view.may_wait =
 	    update->fanout.strategy == CONFIRM_AVAILABLE &&
 	    updater->now_us + DELAY_RESERVE_US < update->fanout.deadline_us;
-	updater_miss_recall(updater, update, &view);
+	recall_versions(updater, update, &view);
 	step = txn_after_read(txn, &view);
 	txn->suspects = step.suspects;
 	/*
@@ -588,7 +963,7 @@ state_due_us(const struct updater *updater, struct update *update)
 	case UPDATE_COALESCED:
 		return update->has_original_rcode ? MONO_AT_ONCE : MONO_NEVER;
 	case UPDATE_READING:
-		return updater_read_due_us(updater, update);
+		return read_due_us(updater, update);
 	case UPDATE_DELAYED:
 		return mono_min(
 		    update->delay_end_us, queue_limit_us(updater, update));
@@ -637,7 +1012,7 @@ advance(struct updater *updater, struct update *update)
 {
 	uint64_t due_us;
 
-	if (updater_read_should_restart(updater, update))
+	if (should_restart_read(updater, update))
 		start_attempt(updater, update);
 	update->were_down |=
 	    targets_without(update->req->targets, updater->usable);
@@ -710,8 +1085,7 @@ may_cancel(const struct updater *updater, const struct update *update)
 	 * burst would fill all slots before B is known to be down.
 	 * Test: test_silent_target_does_not_fill_the_slots.
 	 */
-	return targets_contain_all(
-	    updater->stalled, updater_find_unfinished(update));
+	return targets_contain_all(updater->stalled, find_unfinished(update));
 }
 
 /* Returns a decided update, which no target uses any more, to its owner. */
@@ -720,9 +1094,9 @@ release(struct updater *updater, struct update *update)
 {
 	assert(targets_contain_all(update->req->targets,
 	    update->applied | update->hinted | update->were_down));
-	updater_miss_report(update);
-	updater_miss_note_write(updater, update);
-	updater_miss_hand_off(updater, update);
+	report_misses(update);
+	note_write(updater, update);
+	hand_off(updater, update);
 	name_table_remove(&updater->names, update);
 	TAILQ_REMOVE(&updater->updates, update, link);
 	assert(updater->ndecided > 0);
@@ -782,8 +1156,7 @@ updater_run(struct updater *updater, target_set enabled, target_set usable,
 				cancel(updater, update);
 		}
 		due_us = mono_min(due_us, advance(updater, update));
-		if (update->state == UPDATE_DECIDED &&
-		    updater_miss_is_settled(update))
+		if (update->state == UPDATE_DECIDED && is_settled(update))
 			release(updater, update);
 	}
 	return due_us;
