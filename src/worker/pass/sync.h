@@ -28,7 +28,7 @@ struct sync *sync_new(const struct conf *conf, struct addr_table *addrs,
     size_t worker, struct sync_status *table, struct floor_cache *cache);
 /* Starts the thread if there are synced zones. It is idle until targets are
  * usable. Returns false and sets errno on failure. */
-bool sync_thread_start(struct sync *sync);
+bool sync_start(struct sync *sync);
 /* Sets where the thread reports the edits that it undoes. The previous sink is
  * not called after this returns. */
 void sync_set_problem_sink(struct sync *sync, struct problem_sink sink);
