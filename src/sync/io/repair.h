@@ -85,5 +85,12 @@ bool repair_purge_batch(struct repair *repair);
  */
 bool repair_marker(struct session *session, size_t target,
     const struct marker *old, const struct marker *new);
+/*
+ * Writes soa, the result of session_query_soa(), back to the target with
+ * another serial (RFC 2136 3.4.2.2). Returns the result of session_exchange(),
+ * or RCODE_FORMERR without sending anything if soa is malformed.
+ */
+int repair_serial(struct session *session, size_t target, const struct rr *soa,
+    uint32_t serial);
 
 #endif

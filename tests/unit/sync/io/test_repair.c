@@ -7,7 +7,6 @@
 #include "sync/io/repair.h"
 
 #include "lib/base/sbuf.h"
-#include "sync/io/serial.h"
 #include "fake_clock.h"
 #include "hex.h"
 #include "session_script.h"
@@ -294,7 +293,7 @@ test_truncated_soa_is_not_written(void **state)
 	(void)state;
 	set_up("");
 	assert_int_equal(
-	    serial_write(&x.session, STALE, &soa, 1), RCODE_FORMERR);
+	    repair_serial(&x.session, STALE, &soa, 1), RCODE_FORMERR);
 }
 
 int
