@@ -136,8 +136,8 @@ is_independent(const struct group *group, const struct request *write)
 		if (is_related(group, &rr.owner))
 			return false;
 		/*
-		 * Add nothing after an MX record. BIND's check of its mail
-		 * server's address would see the later members.
+		 * Send an MX record alone. BIND checks that its mail server has
+		 * an address, which a later member might add.
 		 */
 		if (rr.type == TYPE_MX)
 			return false;

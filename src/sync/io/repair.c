@@ -46,7 +46,7 @@ repair_marker(struct session *session, size_t target, const struct marker *old,
 	metadata_add_permission_check(builder, session->zone);
 	metadata_add_marker(builder, MSG_UPDATE, session->zone, new);
 	rcode = session_exchange(session, target);
-	/* A failed guard is no fault: another daemon has written first. */
+	/* A failed guard is no fault: another mux has written first. */
 	if (!metadata_is_guard_rcode(rcode))
 		fail_permission(session, target, rcode);
 	return rcode == RCODE_NOERROR;
@@ -66,11 +66,7 @@ repair_serial(struct session *session, size_t target, const struct rr *soa,
 	name_read(&rr.rdata, &rname);
 	(void)rd_u32(&rr.rdata);
 	timers = rd_bytes(&rr.rdata, SOA_TIMERS_LEN);
-	/*
-	 * A faulty target has sent an SOA record that ends early, so there are
-	 * no timers to copy.
-	 * Test: test_truncated_soa_is_not_written.
-	 */
+	/* Reject a truncated SOA record. */
 	if (timers == NULL)
 		return RCODE_FORMERR;
 	wr_init(&writer, rdata, sizeof(rdata));

@@ -15,14 +15,12 @@ floor_cache_find_zone(struct floor_cache *cache, const struct name *zone,
 	     cached++) {
 		uint64_t found = FLOOR_CACHE_UNUSED;
 
-		/* Workers start at the same time, and two of them must not
-		 * claim one entry for different zones. */
+		/* Claim atomically, since workers start at the same time. */
 		if (atomic_compare_exchange_strong(&cached->id, &found, id) ||
 		    found == id)
 			return cached;
 	}
-	/* Entries are never freed, so reloads with new zones can fill the
-	 * table. The zone is still synced, but a reload forgets its floor. */
+	/* If the table is full, a reload forgets this zone's floor. */
 	spare->id = id;
 	return spare;
 }

@@ -20,11 +20,7 @@ publish_unmarked(
 
 	name_text(publish->diff->zone, zone);
 	if (targets == publish->plan->targets) {
-		/*
-		 * Either a tool has deleted all markers, or sync has just been
-		 * enabled. A new installation must not begin with a warning.
-		 * Test: test_only_a_loss_of_all_markers_is_a_warning.
-		 */
+		/* Warn of lost markers, but not of a new installation. */
 		log_line(was_marked ? LEVEL_WARNING : LEVEL_NOTICE,
 		    "zone %s: no bookkeeping records at _ddns-mux on any name "
 		    "server: creating them; names that already differ may "
@@ -32,11 +28,7 @@ publish_unmarked(
 		    zone);
 		return true;
 	}
-	/*
-	 * Sync has just been enabled, and some target is down, or has got its
-	 * marker first. Nothing shows a loss, so the warning could be false.
-	 * Test: test_lost_marker_is_logged_when_it_is_certain.
-	 */
+	/* Without a floor, nothing shows that a marker was lost. */
 	if (!was_marked && !marker_is_final(&publish->plan->copies.top))
 		return false;
 	TARGETS_FOREACH (t, targets) {
@@ -74,12 +66,9 @@ outdated_text(const struct plan *plan, size_t t)
 }
 
 /*
- * Adds a name as one word of a shell command. A client registers a name such as
- * "$(reboot)", it gets into a conflict, and the operator pastes our command
- * into a root shell. So any special character becomes \DDD (RFC 1035 5.1),
- * within single quotes. So does a leading hyphen, which would look like an
- * option.
- * Test: test_command_for_a_conflict_is_safe_to_paste.
+ * Adds a name, which a client may have chosen, as one safe word of a shell
+ * command. A special character or a leading hyphen becomes \DDD (RFC 1035 5.1),
+ * within single quotes.
  */
 static void
 add_argument(struct sbuf *command, const struct name *name)
@@ -142,9 +131,9 @@ add_commands(const struct publish *publish, target_set sources,
 	TARGETS_FOREACH (t, sources)
 		add_command(publish, t, owner, &commands);
 	/*
-	 * A long name makes the text overflow. A command that is cut off before
-	 * its --name would replace the whole zone, so print all or none.
-	 * Test: test_command_for_a_conflict_is_safe_to_paste.
+	 * Print all or none. Suppose that a command is cut off before its
+	 * --name: it would replace the whole zone. Test:
+	 * test_command_for_a_conflict_is_safe_to_paste.
 	 */
 	sbuf_add(text, commands.truncated ? "; see \"ddns-muxctl compare\""
 					  : commands.text);
@@ -207,37 +196,24 @@ describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 	size_t other;
 
 	name_text(&owner, name);
-	/*
-	 * Someone has damaged a stamp on this target. That is a conflict
-	 * without another side, so there is no difference to describe.
-	 * Test: test_invalid_version_is_reported_and_not_believed.
-	 */
+	/* A damaged stamp is a conflict without another side. */
 	if (finding->is_malformed) {
 		sbuf_addf(
 		    text, "%.140s has a malformed bookkeeping record", name);
 		add_commands(publish, targets_only(t), &owner, text);
 		return;
 	}
-	/* With three targets, several may differ from this one. The source is
-	 * preferred, since the operator makes edits there. */
+	/* Prefer the source, since the operator makes edits there. */
 	other = targets_contain(finding->opponents, source)
 		    ? source
 		    : targets_first(finding->opponents);
 	assert(other < CONF_TARGETS_MAX);
-	/*
-	 * Both targets report this conflict. If each named itself first, the
-	 * log would seem to show two conflicts.
-	 * Test: test_conflict_has_one_text_on_both_sides.
-	 */
+	/* Keep one order, so that both targets log the same conflict. */
 	count = t < other ? describe_difference(publish, t, other, name, text)
 			  : describe_difference(publish, other, t, name, text);
 	if (finding->conflict->verdict == NAME_UNSTORABLE)
 		sbuf_add(text, " (a server cannot store the edit)");
-	/*
-	 * Without --name, the command replaces the whole zone, and deletes
-	 * whatever else has been edited on the other server by then.
-	 * Test: test_command_in_a_conflict_resolves_only_that_name.
-	 */
+	/* Use --name if possible, so that the command affects nothing else. */
 	add_commands(publish, targets_only(t) | targets_only(other),
 	    count == 1 ? &owner : NULL, text);
 }
@@ -271,8 +247,7 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 {
 	const char *why = explain_edit_right(plan);
 
-	/* If only outdated copies are up, this pass has not judged the right to
-	 * edit. The text would be about an earlier pass, and could be wrong. */
+	/* A pass without a comparison has not judged the right. */
 	if (target != plan->edit_source || !plan->is_comparable || why == NULL)
 		return;
 	sbuf_addf(text, "%sdirect edits are not copied %s",
@@ -287,11 +262,7 @@ set_reason(const struct publish *publish, size_t t, enum log_level level,
 	struct sync_status *status = &publish->status[t];
 	char zone[NAME_TEXT_MAX];
 
-	/*
-	 * A failing target is retried every few seconds, and each pass would
-	 * repeat the warning.
-	 * Test: test_repeated_refusal_is_one_failure.
-	 */
+	/* Do not repeat the line for each retry. */
 	if (reason[0] != '\0' &&
 	    strncmp(reason, status->reason, sizeof(status->reason)) != 0)
 		log_line(level, "zone %s: target %s: %s%s",
@@ -307,19 +278,17 @@ set_state(const struct publish *publish, size_t t, enum sync_state state)
 	struct sync_status *status = &publish->status[t];
 	uint32_t conflicts = (uint32_t)publish->plan->findings[t].conflicts;
 
-	/*
-	 * A and B are in conflict, and B stops. A pass over A alone finds no
-	 * difference, but nothing is resolved, so the count must not fall.
-	 * Test: test_conflict_is_kept_while_one_side_is_down.
-	 */
+	/* Keep the count while the other side of a conflict is down. */
 	if (conflicts > status->conflicts ||
 	    !plan_has_earlier_conflict(publish->plan, t))
 		status->conflicts = conflicts;
 	status->has_edit_right = t == publish->plan->edit_source &&
 				 publish->plan->edits->right == RIGHT_HELD;
 	status->state = state;
-	/* This comes last. "ddns-muxctl wait" could otherwise see the time of
-	 * this pass with the "in sync" of the previous one, and succeed. */
+	/*
+	 * Write the time last. Suppose that "ddns-muxctl wait" saw it with the
+	 * previous "in sync": it would succeed too early.
+	 */
 	status->pass_us = publish->start_us;
 }
 
@@ -328,11 +297,7 @@ publish_behind(const struct publish *publish, size_t target)
 {
 	struct sync_status *status = &publish->status[target];
 
-	/*
-	 * A target refuses the same RRset in every pass. Its state would
-	 * alternate between "failed" and "behind", which needs no operator.
-	 * Test: test_repeated_refusal_is_one_failure.
-	 */
+	/* Keep "failed", which unlike "behind" calls for an operator. */
 	if (status->state == SYNC_FAILED)
 		return;
 	if (plan_is_outdated(publish->plan, target))
@@ -349,12 +314,7 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 
 	sbuf_init(&reason, buf, sizeof(buf));
 	sbuf_add(&reason, error);
-	/*
-	 * The source has lost its right to edit, and then refuses a write. The
-	 * error replaces the reason that would warn the operator against
-	 * editing it. If the source was not read, its right is not known.
-	 * Test: test_failed_source_shows_that_edits_are_not_copied.
-	 */
+	/* Keep warning against edits of a source that has no right. */
 	if (target == publish->plan->edit_source &&
 	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
@@ -369,26 +329,13 @@ publish_abandoned(const struct publish *publish, size_t target)
 {
 	const struct sync_status *status = &publish->status[target];
 
-	/*
-	 * A routine transfer was slow. That says nothing against an "in sync",
-	 * and must not replace the reason of a failure.
-	 * Test: test_abandoned_transfer_keeps_in_sync.
-	 */
+	/* A slow transfer says nothing against an earlier result. */
 	if (sync_status_state(status) != SYNC_UNVERIFIED)
 		return;
-	/*
-	 * The operator has resolved a conflict, and runs "ddns-muxctl wait". If
-	 * this pass dated the target's result, the old conflict would seem to
-	 * have been found again, and the command would fail.
-	 * Test: test_abandoned_transfer_renews_no_conflict.
-	 */
+	/* Do not give an old conflict a new date, or "wait" would fail. */
 	if (status->conflicts > 0)
 		return;
-	/*
-	 * A busy server takes more than a second for its first transfer. The
-	 * transfer is repeated, so a warning would need no action.
-	 * Test: test_abandoned_transfer_is_no_warning.
-	 */
+	/* The transfer is repeated, so this is only a notice. */
 	set_reason(publish, target, LEVEL_NOTICE, "",
 	    "its transfer is slow, so other zones and name servers go first; "
 	    "see the server's log if this persists");
@@ -401,14 +348,7 @@ publish_state(
 {
 	struct sync_status *status = &publish->status[target];
 	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
-	/*
-	 * One server was restored, and the other is lost. Updates fail although
-	 * a server is up, and the operator must learn that "disable" ends this.
-	 * The copy then takes updates, but still needs a reason for being
-	 * behind.
-	 * Test:
-	 * test_outdated_server_takes_updates_once_the_lost_one_is_disabled.
-	 */
+	/* An old copy needs a reason even if "disable" has made it writable. */
 	bool is_below_floor = !marker_covers(
 	    &publish->diff->markers[target], publish->plan->known.purged);
 	const char *prefix = "";
@@ -423,47 +363,30 @@ publish_state(
 	} else if (plan_is_outdated(publish->plan, target) || is_below_floor) {
 		sbuf_add(&reason, outdated_text(publish->plan, target));
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
-		/*
-		 * The other side of a conflict has stopped, so this pass cannot
-		 * describe it. Keep the text that has the name and the command.
-		 * It already says whether edits are copied.
-		 * Test: test_conflict_is_kept_while_one_side_is_down.
-		 */
+		/* Keep the whole text while the other side is down. */
 		is_repeated = true;
 		sbuf_addf(
 		    &reason, "%.*s", SYNC_REASON_SIZE - 1, status->reason);
 	} else if (state == SYNC_CONFLICT) {
-		/*
-		 * The other side has stopped too, but a repair or a failure in
-		 * between has replaced the conflict's text. The status would
-		 * show a conflict without any reason.
-		 */
+		/* The other side is down, and the earlier text was replaced. */
 		prefix = "conflict: ";
 		sbuf_add(&reason, "it differed from a name server that cannot "
 				  "be compared now");
 	} else if (publish->diff->newest[target] >
 		   VERSION_OF_MS(wall_ms() + SKEW_MAX_MS)) {
-		/*
-		 * The clock of some mux was ahead when it wrote. Its versions
-		 * are accepted, or updates would stop until that time. So only
-		 * this warning shows the wrong clock.
-		 * Test: test_all_clocks_ahead_for_a_while_do_no_harm.
-		 */
+		/* Future versions are accepted, so only this shows the skew. */
 		sbuf_add(&reason,
 		    "its bookkeeping records have times ahead of this host's "
 		    "clock; check the clock of each host that runs ddns-mux");
 	}
-	/* A reinstalled source has no right to edit while it is repaired. That
-	 * is expected, and a text about it would be logged as a warning. */
+	/* It is normal for a source to have no right during its repair. */
 	if (!is_repeated && state != SYNC_BEHIND)
 		describe_edit_right(publish->plan, target, &reason);
 	set_reason(publish, target, LEVEL_WARNING, prefix, reason.text);
 
 	if (state == SYNC_IN_SYNC) {
 		/*
-		 * The target has missed another update during this pass. It
-		 * stays unverified, and the log must not say otherwise.
-		 * Test: test_miss_during_a_pass_is_not_logged_as_in_sync.
+		 * Log nothing if a miss during this pass has voided the result.
 		 */
 		if (sync_status_state(status) != SYNC_IN_SYNC &&
 		    status->missed_us < publish->start_us)

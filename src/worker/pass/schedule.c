@@ -65,59 +65,34 @@ static uint64_t
 due_us(const struct schedule *schedule,
     const struct schedule_triggers *triggers, enum schedule_reason reason)
 {
-	/*
-	 * A target returns, and its hints are being sent. A pass at once would
-	 * find those names different, and race with the hints to repair them.
-	 * Test: test_next_pass, "hints go first".
-	 */
+	/* Let hints arrive first, instead of repairing the same names. */
 	uint64_t wait_us = triggers->has_hints ? HANDOFF_US : 0;
 
-	/*
-	 * The operator edits a zone without a new serial, and asks for a pass.
-	 * An omitted pass has not seen the edit, so pass_us does not count.
-	 * Test: test_omitted_pass_serves_no_request.
-	 */
+	/* An omitted pass serves no request: an edit may keep the serial. */
 	if (reason == PASS_REQUESTED &&
 	    triggers->requested_us >= schedule->compared_us)
 		return triggers->requested_us + wait_us;
-	/*
-	 * A server closes its connections because it is stopping. A pass at
-	 * once would report it as failed, before a probe has found it down.
-	 * Test: test_next_pass, "reconnected".
-	 */
+	/* Leave time for a poll, since the server may be stopping. */
 	if (reason == PASS_RECONNECTED &&
 	    triggers->reconnected_us >= schedule->pass_us)
 		return triggers->reconnected_us +
 		       mono_max(wait_us, RECONNECT_US);
 	if (reason == PASS_UNFINISHED && schedule->is_retry_prompt)
 		return schedule->retry_us;
-	/* A miss shortens the backoff, or one refused RRset would delay the
-	 * repair of all other names. */
+	/* A miss shortens the backoff, so one refusal delays no other name. */
 	if (reason == PASS_RETRY && schedule->retries > 0)
 		return mono_min(schedule->retry_us,
 		    due_us(schedule, triggers, PASS_MISSED));
-	/*
-	 * A client keeps sending updates that the servers fail. Each is a miss,
-	 * so without limit_us the zone would be transferred without a pause.
-	 * Test: test_misses_stay_within_the_load_limit.
-	 */
+	/* Limit the load, since a client can cause misses without end. */
 	if (reason == PASS_MISSED && triggers->missed_us >= schedule->pass_us)
 		return mono_max(schedule->miss_us, schedule->limit_us);
 	if (reason == PASS_SERIAL && schedule->has_new_serial)
 		return triggers->routine_us;
-	/*
-	 * A record is changed in the source's database, and the serial is not.
-	 * No poll shows that, so the edit would wait for up to an hour.
-	 * Test: test_next_pass, "edits".
-	 */
+	/* Look for edits that have not changed the serial. */
 	if (reason == PASS_EDITS && schedule->has_edit_source)
 		return mono_max(schedule->compared_us + EDIT_INTERVAL_US,
 		    triggers->routine_us);
-	/*
-	 * Only a pass makes a checkpoint, or finds a loss that has left the
-	 * serial alone. So even an idle zone needs one, whatever the load.
-	 * Test: test_next_pass, "idle".
-	 */
+	/* Even an idle zone needs checkpoints, and can lose records unseen. */
 	if (reason == PASS_PERIODIC)
 		return schedule->compared_us +
 		       mono_min(PASS_INTERVAL_US, KEEP_US);
@@ -131,27 +106,14 @@ priority(const struct schedule *schedule,
 	if (!reasons[reason].is_urgent)
 		return schedule->is_slow ? PRIORITY_BACKGROUND
 					 : PRIORITY_ROUTINE;
-	/*
-	 * A client's updates keep failing in this zone. If each miss made
-	 * another zone's overdue transfer give way at once, that client could
-	 * keep a large zone from ever being compared.
-	 * Test: test_repeated_misses_let_a_slow_transfer_finish.
-	 */
+	/* Demote a series of misses, so that it cannot starve a large zone. */
 	if (reason == PASS_MISSED && schedule->nrepeats == REPEATS_MAX &&
 	    triggers->missed_us < schedule->pass_us + REPEAT_US)
 		return PRIORITY_REPEATED;
-	/*
-	 * This zone's transfer has stalled, and probably will again. If it went
-	 * first, the healthy zones would wait until it is overdue once more.
-	 * Test: test_next_pass, "and slow".
-	 */
+	/* Let healthy zones go before one that will probably stall again. */
 	if (schedule->is_slow)
 		return PRIORITY_SLOW;
-	/*
-	 * After an outage, all zones are due. Those that were updated meanwhile
-	 * need a repair, and must not wait for the check of all the others.
-	 * Test: test_next_pass, "and updated".
-	 */
+	/* After an outage, begin with the zones that were updated. */
 	if (schedule->is_retry_prompt ||
 	    triggers->changed_us > schedule->compared_us)
 		return PRIORITY_CHANGED;
@@ -162,11 +124,7 @@ struct schedule_next
 schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us)
 {
-	/*
-	 * An update need not show in the serial at once. If there was one since
-	 * the last comparison, an omitted pass could hide that it was missed.
-	 * Test: test_next_pass, "and updated".
-	 */
+	/* Omit no pass after an update, which need not show in the serial. */
 	struct schedule_next next = {.due_us = MONO_NEVER,
 	    .may_omit = triggers->changed_us < schedule->compared_us};
 	bool is_waiting = false;
@@ -175,27 +133,13 @@ schedule_next(const struct schedule *schedule,
 	for (reason = 0; reason < PASS_REASONS; reason++) {
 		uint64_t at_us = due_us(schedule, triggers, reason);
 
-		/*
-		 * Every reason that is due counts here, and not only the
-		 * winner. An omitted pass would leave such a reason due, and
-		 * the thread would spin without ever comparing the zone.
-		 * Test: test_next_pass, "idle".
-		 */
+		/* Serve every reason that is due, or the thread would spin. */
 		if (at_us <= now_us && reasons[reason].needs_transfer)
 			next.may_omit = false;
-		/*
-		 * A target that returns has also missed updates. That reason is
-		 * due at once, and would cancel the time left for the hints.
-		 * Test: test_next_pass, "hints go first".
-		 */
+		/* Let no later reason cut a deliberate wait short. */
 		if (at_us >= next.due_us || is_waiting)
 			continue;
-		/*
-		 * A missed update has also changed the holder's serial, and
-		 * that reason is due first. If it replaced the miss, the repair
-		 * would wait among the routine passes.
-		 * Test: test_next_pass, "miss and an earlier serial".
-		 */
+		/* Take the earlier time, but keep an urgent reason. */
 		if (next.due_us == MONO_NEVER ||
 		    !reasons[next.reason].is_urgent)
 			next.reason = reason;
@@ -228,29 +172,18 @@ schedule_begin_pass(struct schedule *schedule,
 	    mono_max(BURST_US, BURST_PASSES * schedule->pause_us);
 
 	if (reason == PASS_REQUESTED || reason == PASS_RECONNECTED) {
-		/*
-		 * After a long failure, the operator corrects the server, and
-		 * restarts it or asks for a pass. The pass that verifies the
-		 * repair must not wait for the old backoff.
-		 * Test: test_request_ends_the_backoff.
-		 */
+		/* Forget the backoff: the server may have been corrected. */
 		schedule->retries = 0;
 	} else if (triggers->missed_us >= schedule->pass_us) {
 		/*
-		 * A token bucket, kept as the time at which it has a token. An
-		 * occasional miss is thus repaired at once, and only a series
-		 * of them waits for the load limit.
-		 * Test: test_misses_stay_within_the_load_limit.
+		 * Take a token, so that only a series of misses has to wait.
+		 * The bucket is kept as the time at which it has one.
 		 */
 		schedule->limit_us =
 		    mono_max(schedule->limit_us + burst_us, now_us) +
 		    schedule->pause_us;
 		schedule->limit_us -= mono_min(burst_us, schedule->limit_us);
-		/*
-		 * The series has ended. One bad period must not lower the
-		 * priority of the zone's repairs for ever.
-		 * Test: test_repeated_misses_let_a_slow_transfer_finish.
-		 */
+		/* A quiet period ends the series. */
 		if (triggers->missed_us >= schedule->pass_us + REPEAT_US)
 			schedule->nrepeats = 0;
 		else if (schedule->nrepeats < REPEATS_MAX)
@@ -269,35 +202,19 @@ schedule_end_pass(struct schedule *schedule,
 	schedule->is_slow = result->was_overdue;
 	schedule->nabandoned =
 	    result->was_abandoned ? schedule->nabandoned + 1 : 0;
-	/*
-	 * A recovery takes several passes, each of which needs another. While
-	 * they advance, a backoff would only prolong it.
-	 * Test: test_retries_back_off_until_there_is_progress.
-	 */
+	/* Do not back off while a recovery is making progress. */
 	if (result->has_progress || !needs_retry)
 		schedule->retries = 0;
 	if (needs_retry)
 		schedule->retries++;
-	/*
-	 * An abandoned transfer has to be repeated, but not promptly: it would
-	 * be urgent, and go before the routine pass to which it gave way.
-	 * Test: test_abandoned_transfer_is_repeated_last.
-	 */
+	/* An abandoned transfer is not urgent, or it would never give way. */
 	schedule->is_retry_prompt =
 	    result->needs_retry && schedule->retries <= PROMPT_RETRIES;
 
-	/*
-	 * One transfer stalls for 10 s. The load limit alone would postpone the
-	 * next repair by 1,000 s, so the pause grows only step by step.
-	 * Test: test_pause_follows_the_transfer_time.
-	 */
+	/* Grow the pause in steps, so that one stall does not inflate it. */
 	schedule->pause_us = mono_min(LOAD_DIVISOR * result->transfer_us,
 	    2 * schedule->pause_us + SCHEDULE_PAUSE_STEP_US);
-	/*
-	 * A server refuses a record until an operator acts. Prompt retries
-	 * would transfer the zone many times per second for all that time.
-	 * Test: test_retries_back_off_until_there_is_progress.
-	 */
+	/* Back off from a lasting failure, which needs an operator. */
 	if (schedule->retries <= PROMPT_RETRIES)
 		schedule->backoff_us = RETRY_MIN_US;
 	else
@@ -323,14 +240,9 @@ schedule_must_yield(const struct schedule *schedule, uint64_t overdue_us,
 	uint64_t doublings =
 	    mono_min(schedule->nabandoned, ABANDON_DOUBLINGS_MAX);
 
-	/*
-	 * One zone is always slow, and some routine pass is always due. Unless
-	 * each attempt gets more time, the slow zone is never compared.
-	 * Test: test_overdue_transfer_yields.
-	 */
+	/* Give each attempt more time, so that a slow zone is compared too. */
 	if (waiting == PRIORITY_REPEATED || waiting == PRIORITY_ROUTINE)
 		return overdue_us >= ABANDON_TIMEOUT_US << doublings;
-	/* Two slow zones would abandon their transfers for each other in turn.
-	 * Test: test_overdue_transfer_yields. */
+	/* Two slow zones must not keep yielding to each other. */
 	return waiting != PRIORITY_BACKGROUND;
 }

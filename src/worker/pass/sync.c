@@ -78,12 +78,7 @@ note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
 	struct sync_status *status = &zone->status[t];
 
-	/*
-	 * A poll shows that the target was restored. By the time of the pass,
-	 * updates may have brought its serial back up, with other contents than
-	 * its secondaries have. So remember the restore.
-	 * Test: test_restore_is_handled_after_the_serial_has_caught_up.
-	 */
+	/* Remember a restore, since updates may raise the serial again. */
 	if (sync_is_serial_lower(zone, t, serial)) {
 		targets_add(&zone->memory.rolled_back, t);
 		return;
@@ -96,11 +91,7 @@ note_highest_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 static void
 note_serial(struct sync_zone *zone, size_t t, uint32_t serial)
 {
-	/*
-	 * A target is restored while it runs, so no connection is lost. It
-	 * would stay "in sync", and serve queries, until a routine pass.
-	 * Test: test_restore_is_handled_after_the_serial_has_caught_up.
-	 */
+	/* A lower serial shows a restore, even if no connection was lost. */
 	if (!schedule_note_serial(&zone->schedule, t, serial))
 		sync_missed(zone, targets_only(t));
 	note_highest_serial(zone, t, serial);
@@ -117,9 +108,9 @@ take_polls(struct sync_zone *zone)
 	(void)pthread_mutex_lock(&zone->sync->lock);
 	TARGETS_FOREACH (t, zone->polled) {
 		/*
-		 * A poll reads serial 5, an update follows, and a pass reads 6
-		 * before we take the poll. The 5 would look like a restore.
-		 * Test: test_late_poll_is_no_restore.
+		 * Ignore a poll from before the last pass. Suppose that it read
+		 * 5, and the pass 6: that would look like a restore. Test:
+		 * test_late_poll_is_no_restore.
 		 */
 		if (zone->polls[t].start_us > zone->serials_us)
 			note_serial(zone, t, zone->polls[t].serial);
@@ -140,11 +131,7 @@ read_serials(struct sync_zone *zone)
 
 	session_begin(session, zone->name, zone->targets & session->usable);
 	TARGETS_FOREACH (t, session->targets) {
-		/*
-		 * A server has lost the zone. The pass publishes that only at
-		 * its end, and queries must not go there in the meantime.
-		 * Test: test_failed_soa_query_withdraws_in_sync.
-		 */
+		/* Turn queries away at once from a server without the zone. */
 		if (session_query_soa(session, t, &soa, &serial))
 			note_serial(zone, t, serial);
 		else
@@ -169,12 +156,8 @@ digest_copies(const struct sync_zone *zone, const struct marker *markers)
 		char text[ADDR_TEXT_MAX];
 		size_t len = strlen(addr_text(&addr, text));
 		/*
-		 * A reload points a target at a clone with the same serial, or
-		 * changes sync_edits_from. If the pass were omitted, a server
-		 * that was never compared would be in sync, or the new source
-		 * would be shown with a right that it does not have.
-		 * Test: test_new_address_needs_a_transfer.
-		 * Test: test_new_source_needs_a_transfer.
+		 * Include the address and the source, which a reload can change
+		 * without affecting any serial or marker.
 		 */
 		uint64_t fields[] = {
 		    siphash(zone->sync->cache->key, (const uint8_t *)text, len),
@@ -197,8 +180,7 @@ is_unchanged(struct sync_zone *zone)
 	struct session *session = zone->sync->session;
 	size_t t;
 
-	/* If the last pass has left no digest, or a target is missing now, the
-	 * digests cannot match, and the queries would be wasted. */
+	/* Save the queries if the digests cannot match. */
 	if (zone->cached->digest == FLOOR_CACHE_NO_DIGEST ||
 	    session->targets != zone->targets)
 		return false;
@@ -206,11 +188,6 @@ is_unchanged(struct sync_zone *zone)
 		if (!session_query_marker(session, t, &markers[t]))
 			return false;
 	}
-	/*
-	 * A server was edited or restored while it was down. Its serial or its
-	 * marker shows that, and it must not be declared in sync.
-	 * Test: test_pass, "new serial".
-	 */
 	return digest_copies(zone, markers) == zone->cached->digest;
 }
 
@@ -230,27 +207,20 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 			    "zone %s: target %s: in sync, as it is unchanged",
 			    name_text(zone->name, zone_text),
 			    zone->sync->conf->targets[t].name);
-		/*
-		 * After a reload the status is blank, and would say that edits
-		 * are not copied. The last pass found the source in sync, which
-		 * it is only with the right to edit.
-		 * Test: test_reload_renews_the_last_result.
-		 */
+		/* A source is in sync only if it has the right to edit. */
 		zone->status[t].has_edit_right = t == source;
 		zone->status[t].state = SYNC_IN_SYNC;
 		/*
-		 * An edit need not change the serial. "ddns-muxctl wait" reads
-		 * pass_us, and would take a later time for a comparison that
-		 * has seen the edit.
-		 * Test: test_reload_renews_the_last_result.
+		 * Keep the time of the last real comparison, which "wait"
+		 * reads. An edit need not change the serial.
 		 */
 		zone->status[t].pass_us = zone->schedule.compared_us;
 		zone->status[t].unchanged_us = start_us;
 		/*
-		 * Without this, the source would pass for restored after each
-		 * reload. A second edit that deletes the stamp of the first
-		 * would then be undone (doc/design/SYNC.md 2, rule 6).
-		 * Test: test_second_edit_survives_after_an_omitted_pass.
+		 * An unchanged target was not restored (rule 6). Suppose that
+		 * each reload interrupted the source: a second edit that
+		 * deletes the stamp of the first would be undone. Test:
+		 * test_second_edit_survives_after_an_omitted_pass.
 		 */
 		zone->memory.uninterrupted_us[t] = start_us;
 	}
@@ -282,19 +252,15 @@ store_results(struct sync_zone *zone, const struct pass *pass)
 	zone->cached->known = pass->known;
 	(void)pthread_mutex_unlock(&zone->sync->lock);
 	/*
-	 * B has missed an update, and is down, or its repair is not verified
-	 * yet. If the zone counted as converged, the update path would ignore
-	 * the version that it remembers, and B alone could give the name away.
-	 * Test: test_unfinished_repair_settles_nothing.
+	 * Converge only when all repairs are verified. Suppose that B still
+	 * lacks an update. The update path would ignore the version that it
+	 * remembers, and B alone could give the name away. Test:
+	 * test_unfinished_repair_settles_nothing.
 	 */
 	if (!pass->is_complete || pass->result.needs_retry)
 		return;
 	zone->cached->converged_us = pass->start_us;
-	/*
-	 * A pass finds a conflict, and a target then reconnects with the same
-	 * serial. With a digest, omit_pass() would declare all targets in sync.
-	 * Test: test_conflict_is_not_ended_by_an_omitted_pass.
-	 */
+	/* A digest lets omit_pass() declare all targets in sync. */
 	if (has_nothing_to_report(zone, pass)) {
 		zone->cached->compared_us = pass->start_us;
 		zone->cached->digest = digest_copies(zone, pass->markers);
@@ -360,11 +326,7 @@ run_pass(struct sync_zone *zone)
 
 	sync->priority = next.priority;
 	read_serials(zone);
-	/*
-	 * A reload or a lost connection makes every zone unverified. Most have
-	 * not changed, and their transfers would delay those that have.
-	 * Test: test_pass, "omitted".
-	 */
+	/* Skip an unchanged zone, whose transfer would delay the others. */
 	is_omitted = next.may_omit && is_unchanged(zone);
 	log_debug("zone %s: pass due: %s%s", name_text(zone->name, zone_text),
 	    schedule_reason_text(next.reason),
@@ -373,11 +335,7 @@ run_pass(struct sync_zone *zone)
 		omit_pass(zone, pass.start_us);
 		return;
 	}
-	/*
-	 * This pass may find an edit that has left the serial as it was. The
-	 * old digest would still match, and later bring "in sync" back.
-	 * Test: test_conflict_is_not_ended_by_an_omitted_pass.
-	 */
+	/* Drop the digest, which would also match after an unseen edit. */
 	zone->cached->compared_us = 0;
 	zone->cached->digest = FLOOR_CACHE_NO_DIGEST;
 	schedule_begin_pass(
@@ -385,18 +343,10 @@ run_pass(struct sync_zone *zone)
 	pass_run(&pass);
 	store_results(zone, &pass);
 	schedule_end_pass(&zone->schedule, &pass.result, mono_us());
-	/*
-	 * A zone that keeps failing has its own backoff. If each of its retries
-	 * began the common pause again, it would put off the routine passes of
-	 * all other zones, and so the copying of their edits.
-	 */
+	/* Do not let the retries of one zone postpone all routine passes. */
 	if (!pass.result.needs_retry && !pass.result.was_abandoned)
 		sync->routine_us = mono_us() + zone->schedule.pause_us;
-	/*
-	 * A user with read-only access runs "ddns-muxctl wait" in a loop. The
-	 * servers would transfer all zones without a pause.
-	 * Test: test_read_only_waits_do_not_exceed_the_load_limit.
-	 */
+	/* Limit the load that a read-only user can cause. */
 	if (is_limited)
 		sync->serve_us = mono_max(sync->serve_us, mono_us()) +
 				 zone->schedule.pause_us;
@@ -410,11 +360,7 @@ precedes(const struct sync_zone *a, struct schedule_next a_next,
 	/* enum schedule_priority is declared in this order. */
 	if (a_next.priority != b_next.priority)
 		return a_next.priority < b_next.priority;
-	/*
-	 * If the first zone is due again after each of its passes, the order of
-	 * the configuration would starve the others.
-	 * Test: test_zones_take_turns.
-	 */
+	/* Take turns, so that no zone starves. */
 	return a->schedule.pass_us < b->schedule.pass_us;
 }
 
@@ -426,8 +372,7 @@ next_zone(struct sync *sync, struct schedule_next *first)
 	uint64_t now_us = mono_us(), later_us = MONO_NEVER;
 	struct sync_zone *zone, *found = NULL;
 
-	/* A read-only user's request waits for the pause that run_pass() has
-	 * set after the previous one. */
+	/* A read-only user's request waits for the pause from run_pass(). */
 	if (sync->limited_us > sync->served_us && now_us >= sync->serve_us)
 		sync->served_us = sync->limited_us;
 	else if (sync->limited_us > sync->served_us)
@@ -438,11 +383,7 @@ next_zone(struct sync *sync, struct schedule_next *first)
 		struct schedule_triggers triggers;
 		struct schedule_next next;
 
-		/*
-		 * must_yield() calls this during a pass. If the running zone is
-		 * due again, it would abandon its transfer only to repeat it.
-		 * Test: test_transfer_yields_only_if_that_helps.
-		 */
+		/* The running zone must not yield to itself. */
 		if (targets_is_empty(usable) || zone == sync->running)
 			continue;
 		take_polls(zone);
@@ -469,29 +410,17 @@ must_yield(void *arg, uint64_t overdue_us, target_set finished)
 	struct sync *sync = arg;
 	const struct sync_zone *zone = sync->running;
 	struct schedule_triggers own = find_triggers(zone, finished);
-	/*
-	 * A routine pass is running when the operator asks for one, or when a
-	 * target misses an update. The urgent pass cannot begin until it ends.
-	 * Test: test_transfer_yields_only_if_that_helps.
-	 */
+	/* A routine pass becomes urgent if an urgent one is waiting for it. */
 	bool has_new_trigger = own.requested_us >= zone->schedule.pass_us ||
 			       own.missed_us >= zone->schedule.pass_us ||
 			       own.reconnected_us >= zone->schedule.pass_us;
 	bool is_urgent = schedule_is_urgent(sync->priority) || has_new_trigger;
 	struct schedule_next next;
 
-	/*
-	 * The transfer of C stalls, while B lacks an update that A has. Those
-	 * two need not wait for C. One target alone has nobody to repair.
-	 * Test: test_transfer_yields_only_if_that_helps.
-	 */
+	/* Two targets can repair each other without the stalled one. */
 	if (targets_count(finished) > 1 && is_urgent)
 		return true;
-	/*
-	 * One server stalls in the transfer of this zone. The thread runs one
-	 * pass at a time, so the other zones would wait for the timeout.
-	 * Test: test_stalled_transfers_do_not_delay_other_zones.
-	 */
+	/* Other zones have to wait, since passes run one at a time. */
 	return next_zone(sync, &next) != NULL &&
 	       schedule_must_yield(&zone->schedule, overdue_us, next.priority);
 }
@@ -505,8 +434,8 @@ run_thread(void *arg)
 
 	while (!sync->wakeup.is_stopping) {
 		/*
-		 * Announce the wait before looking for work. A miss that came
-		 * between next_zone() and the poll would otherwise not wake us.
+		 * Announce the wait first. Suppose that a miss comes between
+		 * next_zone() and the poll: it would not wake us.
 		 */
 		wakeup_begin_wait(&sync->wakeup);
 		sync->running = next_zone(sync, &next);
@@ -533,8 +462,7 @@ withdraw(struct sync_zone *zone, target_set targets)
 
 	TARGETS_FOREACH (t, withdrawn)
 		zone->status[t].missed_us = now_us;
-	/* A target that is down misses every update, and no pass can help it.
-	 * Each would wake the thread for nothing. */
+	/* No pass can help a target that is down. */
 	if (targets_overlap(withdrawn, zone->sync->session->usable))
 		wakeup_signal(&zone->sync->wakeup);
 }
@@ -574,11 +502,7 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		    floor_cache_find_zone(cache, zone->name, &zone->spare);
 		zone->schedule.has_edit_source =
 		    conf_edit_source(conf, zone->name) != TARGET_NONE;
-		/*
-		 * After a reload, a zone that seemed never to have been
-		 * compared would be transferred, even if it is unchanged.
-		 * Test: test_reload_renews_the_last_result.
-		 */
+		/* Carry this across a reload, so that a pass can be omitted. */
 		zone->schedule.compared_us = zone->cached->compared_us;
 		zone->status = table + i * conf->ntargets;
 		if (route_shard(zone->name, conf->workers) == worker)
@@ -586,18 +510,10 @@ sync_new(const struct conf *conf, struct addr_table *addrs, size_t worker,
 		pass_memory_init(&zone->memory, zone->targets);
 		TARGETS_FOREACH (t, zone->targets) {
 			sync->nzones[t]++;
-			/*
-			 * The hints of a crashed worker are gone, but their
-			 * count is in shared memory, and would never reach 0.
-			 * Test: test_new_worker_trusts_no_crashed_one.
-			 */
+			/* Reset a count that a crashed worker has left. */
 			zone->status[t].hints = 0;
 		}
-		/*
-		 * The previous worker may have crashed after it had sent an
-		 * update to only one target. Its "in sync" would still stand.
-		 * Test: test_new_worker_trusts_no_crashed_one.
-		 */
+		/* The previous worker may have crashed during an update. */
 		withdraw(zone, zone->targets);
 	}
 	return sync;
@@ -658,12 +574,8 @@ sync_set_targets(
 	previous = atomic_exchange(&sync->session->usable, usable);
 	lost = targets_without(previous, usable);
 	/*
-	 * A server is restored and restarted between two probes. Only its
-	 * closed connection shows that, and it would go on serving queries. But
-	 * a server with a short idle timeout closes connections all the time,
-	 * and each would cause a pass. So only the first one counts, and such a
-	 * server's restarts are detected only by a probe that fails.
-	 * Test: test_idle_timeout_is_no_restart.
+	 * Treat a closed connection as a restart, which polls can miss. Ignore
+	 * frequent ones, which come from a short idle timeout.
 	 */
 	TARGETS_FOREACH (i, closed) {
 		if (mono_us() >= sync->closing_until_us[i])
@@ -672,11 +584,10 @@ sync_set_targets(
 	}
 	reconnected = (lost & usable) | targets_without(usable, previous);
 	/*
-	 * The operator disables a lost target, so that a restored one takes
-	 * updates. Only a pass shows that in the status. The other targets do
-	 * not count as reconnected: the source would pass for restored, and a
-	 * second edit would be undone.
-	 * Test: test_disabling_a_target_causes_a_pass.
+	 * Update the status by a pass, but interrupt no other target. Suppose
+	 * that the source counted as reconnected: a second edit would be
+	 * mistaken for a restore, and be undone. Test:
+	 * test_disabling_a_target_causes_a_pass.
 	 */
 	if (enabled != was_enabled)
 		sync->enabled_us = mono_us();
@@ -702,12 +613,7 @@ sync_target_replaced(struct sync *sync, size_t target)
 		sync_missed(zone, targets_only(target));
 		if (!targets_contain(zone->targets, target))
 			continue;
-		/*
-		 * The host name now leads to a new, perhaps empty server. With
-		 * the old server's past, queries would prefer it as once in
-		 * sync, and its lower serial would be raised as if restored.
-		 * Test: test_replaced_target_has_no_past.
-		 */
+		/* Forget the old server's past; the new one may be empty. */
 		zone->status[target].verified_s = 0;
 		zone->status[target].has_serial = false;
 	}
@@ -716,11 +622,7 @@ sync_target_replaced(struct sync *sync, size_t target)
 void
 sync_request(struct sync *sync, uint64_t since_us)
 {
-	/*
-	 * The parent repeats its last request with every change of the live
-	 * settings, such as the log level. Each would wake the thread for
-	 * nothing.
-	 */
+	/* The parent repeats its last request with each change of settings. */
 	if (since_us <= sync->requested_us)
 		return;
 	sync->requested_us = since_us;
@@ -742,8 +644,7 @@ sync_request_zone(struct sync *sync, size_t index)
 void
 sync_request_limited(struct sync *sync, uint64_t since_us)
 {
-	/* The parent repeats this request with every change of the live
-	 * settings too, which would wake the thread for nothing. */
+	/* The parent repeats this request too. */
 	if (since_us <= sync->limited_us)
 		return;
 	sync->limited_us = since_us;
@@ -783,11 +684,7 @@ sync_note_poll(struct sync_zone *zone, size_t target, const uint8_t *response,
 	uint32_t serial;
 	struct rr soa;
 
-	/*
-	 * The zone was deleted on a server that is still up. There is no serial
-	 * that could change, so the target would stay "in sync".
-	 * Test: test_poll_without_soa_withdraws_in_sync.
-	 */
+	/* A server that has lost the zone is not in sync. */
 	if (!msg_find_soa(response, len, &soa, &serial)) {
 		sync_missed(zone, targets_only(target));
 		return;
@@ -805,11 +702,7 @@ sync_find(struct sync *sync, const struct name *zone)
 {
 	const struct name *found = zone_set_find(&sync->conf->sync_zones, zone);
 
-	/*
-	 * zone_set_find() also finds a parent. An update of a child zone that
-	 * is not synced must not get guards and stamps.
-	 * Test: test_child_of_a_synced_zone_is_not_synced.
-	 */
+	/* Require an exact match, since zone_set_find() also finds a parent. */
 	if (found == NULL || found->len != zone->len)
 		return NULL;
 	return &sync->zones[found - sync->conf->sync_zones.names];
@@ -818,15 +711,10 @@ sync_find(struct sync *sync, const struct name *zone)
 void
 sync_missed(struct sync_zone *zone, target_set targets)
 {
-	/*
-	 * The update path also calls this when no target has missed anything,
-	 * as for a rejected update. That must not cost a transfer later.
-	 * Test: test_update_that_nobody_missed_is_no_change.
-	 */
+	/* An empty set must not cost a transfer. */
 	if (targets_is_empty(targets))
 		return;
-	/* The serials need not show the miss, so the pass must not be omitted.
-	 * Test: test_pass, "repair". */
+	/* Force a transfer, since the serials need not show the miss. */
 	zone->cached->changed_us = mono_us();
 	withdraw(zone, targets);
 }
@@ -834,11 +722,7 @@ sync_missed(struct sync_zone *zone, target_set targets)
 void
 sync_missed_at(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
-	/*
-	 * A hint from before the last pass fails after a newer miss. Its time
-	 * would hide that miss, and make the target "in sync" again.
-	 * Test: test_old_hint_does_not_hide_a_new_miss.
-	 */
+	/* Do not let an old hint's time hide a newer miss. */
 	if (at_us > zone->status[target].missed_us)
 		zone->status[target].missed_us = at_us;
 	wakeup_signal(&zone->sync->wakeup);
@@ -849,11 +733,7 @@ sync_applied(struct sync_zone *zone, target_set targets)
 {
 	size_t t;
 
-	/*
-	 * A server may keep its serial after an update, or answer from a cache.
-	 * Equal serials then prove nothing, so the next pass has to transfer.
-	 * Test: test_update_needs_a_transfer_whatever_the_serial.
-	 */
+	/* Force a transfer, since a server may keep or cache its serial. */
 	zone->cached->changed_us = mono_us();
 	TARGETS_FOREACH (t, targets_without(zone->targets, targets))
 		zone->status[t].missed_updates++;
@@ -905,19 +785,14 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 
 	status->repaired++;
 	/*
-	 * A pass has reset the count while the hint was queued, or does so just
-	 * now. A plain decrement would show four billion missed updates.
-	 * Test: test_pass_resets_the_missed_updates.
+	 * Never go below zero. Suppose that a pass resets the count just now: a
+	 * plain decrement would wrap around. Test:
+	 * test_pass_resets_the_missed_updates.
 	 */
 	if (missed > 0)
 		(void)atomic_compare_exchange_strong(
 		    &status->missed_updates, &missed, missed - 1);
-	/*
-	 * A target has returned, and is due for a pass, because its last miss
-	 * is later than its last pass. The schedule delays that pass by 1 s
-	 * while there are hints. Without a wakeup after the last one, the
-	 * target would stay unverified for all of that time.
-	 */
+	/* After the last hint, start the pass that has waited for it. */
 	if (--status->hints == 0 && status->missed_us >= status->pass_us)
 		wakeup_signal(&zone->sync->wakeup);
 }
@@ -925,8 +800,10 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 void
 sync_hint_failed(struct sync_zone *zone, size_t target, uint64_t at_us)
 {
-	/* The miss comes first. A pass that looked in between would otherwise
-	 * see neither a hint nor a miss, and take the target for verified. */
+	/*
+	 * Note the miss first. Suppose that a pass looks in between: without a
+	 * hint or a miss, the target would seem verified.
+	 */
 	sync_missed_at(zone, target, at_us);
 	zone->status[target].hints--;
 	wakeup_signal(&zone->sync->wakeup);
@@ -956,17 +833,12 @@ sync_superseded_us(const struct sync_zone *zone, size_t target)
 {
 	const struct sync_status *status = &zone->status[target];
 	/*
-	 * Read the time before the state, as a pass writes it last. We could
-	 * otherwise combine an old "in sync" with the time of a pass that has
-	 * just found the target behind.
+	 * Read the time first, as a pass writes it last. Suppose that one ends
+	 * just now: its time could be paired with an old "in sync".
 	 */
 	uint64_t pass_us = status->pass_us;
 
-	/*
-	 * A pass has ended without bringing the target in sync. The hints may
-	 * be the only way in which it can still get those writes.
-	 * Test: test_unfinished_repair_settles_nothing.
-	 */
+	/* Keep the hints if the pass has not brought the target in sync. */
 	if (status->state != SYNC_IN_SYNC)
 		return status->superseded_us;
 	return mono_max(pass_us, status->superseded_us);

@@ -22,8 +22,7 @@ fanout_is_failure_silent(const struct conf *conf, const struct request *req)
 
 	if (unconfirmed == UNCONFIRMED_DEFAULT)
 		unconfirmed = conf->unconfirmed;
-	/* Silence makes a UDP client retry. A TCP client would only wait.
-	 * Test: test_key_overrides_global_settings. */
+	/* Silence makes a UDP client retry. A TCP client would only wait. */
 	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
 }
 
@@ -72,33 +71,21 @@ fanout_due_us(const struct fanout *fanout)
 	if (targets_is_empty(fanout->awaited))
 		return MONO_AT_ONCE;
 	/*
-	 * The update has failed already. A refusal by another target would
-	 * still tell the client that a retry is useless, so wait for that.
-	 * Test: test_strategy_decides_rcode_and_time, "2?".
+	 * The update has failed, but a refusal would spare the client a retry.
 	 */
 	if (targets_count(confirmed | fanout->awaited) < fanout->required)
 		return fanout->deadline_us;
-	/*
-	 * A required target is slow. At the deadline, we would fail an update
-	 * that it is about to apply, so only its timeout_ms ends the wait.
-	 * Test: test_strategy_decides_rcode_and_time, "0?".
-	 */
+	/* Wait for a required target until its own timeout. */
 	if (targets_count(confirmed) < fanout->required)
 		return MONO_NEVER;
-	/*
-	 * The update is confirmed. "available" promises all targets that are
-	 * up, but one that has just died must not make the client time out.
-	 * Test: test_strategy_decides_rcode_and_time, "?0".
-	 */
+	/* Wait for the others only as long as the client does. */
 	if (fanout->strategy == CONFIRM_AVAILABLE)
 		return fanout->deadline_us;
 	if (fanout->strategy == CONFIRM_ANY)
 		return MONO_AT_ONCE;
 	/*
-	 * A quorum has applied the update, but a third target may reject its
-	 * prerequisites. Without a short wait, the order of the responses would
-	 * decide the RCODE.
-	 * Test: test_strategy_decides_rcode_and_time, "00?".
+	 * Wait briefly for a rejection, so that the order of the responses does
+	 * not decide the RCODE.
 	 */
 	return fanout->sent_us + FANOUT_QUORUM_WAIT_US;
 }
@@ -113,11 +100,7 @@ fanout_rcode(const struct fanout *fanout)
 	if (targets_count(confirmed) >= fanout->required)
 		return aggregate_rcode(
 		    fanout->kind, fanout->outcomes, confirmed);
-	/*
-	 * So many targets refuse the update that no retry can succeed. With
-	 * SERVFAIL, or silence, the client would retry, and not log the cause.
-	 * Test: test_strategy_decides_rcode_and_time, "05".
-	 */
+	/* Pass a refusal on if no retry can succeed. */
 	if (targets_count(willing) < fanout->required)
 		return aggregate_rcode(KIND_OTHER, fanout->outcomes, refused);
 	return RCODE_SERVFAIL;

@@ -46,12 +46,7 @@ reserve_entries(struct name_table *table, struct update *update)
 {
 	size_t wanted = update_count_records(&update->req->msg);
 
-	/*
-	 * One key queues updates with thousands of names. Without shares it
-	 * would fill the table, and the updates of all other keys would fail. A
-	 * sole key has nobody to leave room for.
-	 * Test: test_key_leaves_room_in_the_table_of_names.
-	 */
+	/* Shares keep one key from starving others, so a sole key has none. */
 	if (table->conf->nclients == 1)
 		return true;
 	if (!share_allows(table->key_entries[update->key], wanted,
@@ -110,26 +105,22 @@ name_table_find_original(const struct update *update)
 		if (previous == NULL)
 			return NULL;
 		/*
-		 * A client adds two names, deletes one, and adds both again. If
-		 * the third update got the result of the first, the deletion
-		 * would be the last write.
+		 * Require the same predecessor at all names. Suppose that a
+		 * client adds two names, deletes one, and adds both again. If
+		 * the third update were a retry, the deletion would stand.
 		 * Test: test_update_of_any_name_in_between_prevents_coalescing.
 		 */
 		if (original != NULL && previous->update != original)
 			return NULL;
 		original = previous->update;
 	}
-	/*
-	 * The original has its result already, and waits only for a slow
-	 * target. Nothing would ever wake a retry that waited for it.
-	 * Test: test_retry_of_a_decided_update_is_forwarded.
-	 */
+	/* A decided update would never wake its retry. */
 	if (original == NULL || original->state == UPDATE_DECIDED)
 		return NULL;
 	/*
-	 * Two hosts with one key send the same request to create a name. If the
-	 * second were taken for a retry, both would learn that they own it.
-	 * Test: test_same_update_of_another_sender_gets_its_own_result.
+	 * Require the same host. Suppose that two hosts with one key create the
+	 * same name: both would learn that they own it. Test:
+	 * test_same_update_of_another_sender_gets_its_own_result.
 	 */
 	if (!addr_same_host(update->from, original->from))
 		return NULL;

@@ -22,15 +22,10 @@ order_enqueue(struct order *order, struct update *update,
 	name_lower(&lower);
 	id = siphash(order->key, lower.data, lower.len);
 	entry = find(LIST_FIRST(&order->buckets[id % ORDER_BUCKETS]), id);
-	/*
-	 * The update has several records of this name. With a second entry, it
-	 * would wait for itself.
-	 * Test: test_fifo_per_name.
-	 */
+	/* With two entries for one name, the update would wait for itself. */
 	if (entry != NULL && entry->update == update)
 		return entry;
-	/* Reuse entries first. The table is large, and its pages need no memory
-	 * until they are touched. */
+	/* Reuse entries first, since untouched pages need no memory. */
 	if ((entry = order->free) != NULL)
 		order->free = entry->next;
 	else if (order->ntouched < order->capacity)

@@ -91,12 +91,7 @@ bool
 subrequest_is_available(
     const struct subrequest_pool *pool, const struct update *update, size_t t)
 {
-	/*
-	 * One key floods a target, which works off its requests in order. Kea's
-	 * updates would time out behind them. With the limit, the flood waits
-	 * in the updater, where the updates of other keys pass it.
-	 * Test: test_key_has_at_most_max_records_at_a_target.
-	 */
+	/* Hold a key's flood back here, where other keys can pass it. */
 	return pool->free[t] != NULL &&
 	       *key_records(pool, update, t) <
 		   acl_max_records(pool->setup->conf, update->req->client);
@@ -154,9 +149,8 @@ subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
 
 	subrequest->name = NULL;
 	/*
-	 * The marker is queried first. Otherwise a wildcard could answer for a
-	 * stamp, a pass could then create the marker, and that answer would
-	 * count as a malformed stamp, and fail the update.
+	 * Query the marker first. Suppose that a wildcard answers for a stamp,
+	 * and a pass then creates the marker: the stamp would seem malformed.
 	 * Test: test_marker_is_read_first.
 	 */
 	if (target->nsubmitted == 0) {
@@ -181,11 +175,7 @@ subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
 		(void)submit_job(
 		    pool, update, t, &message->parsed, NULL, now_us);
 	} else {
-		/*
-		 * The prerequisites, or a suspect's guards, do not fit into a
-		 * message. No result will arrive, so the read would wait until
-		 * the update expires.
-		 */
+		/* Supply the result of a dry run that is too large to send. */
 		update->cause = STAT_SYNC_TOO_LARGE;
 		txn_store_dry_run(&update->txn, t, &too_large);
 		count_read_result(update, t);
@@ -207,13 +197,7 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 		if (!txn_build_update(
 			&update->txn, t, message->buf, &message->parsed)) {
 			target->progress = PROGRESS_DONE;
-			/*
-			 * The client's message fits, but not with the guards
-			 * and stamps. In several messages it would not be
-			 * atomic.
-			 * Test:
-			 * test_update_too_large_for_its_stamps_is_refused_whole.
-			 */
+			/* Refuse it: several messages would not be atomic. */
 			update->cause = STAT_SYNC_TOO_LARGE;
 			fanout_store(&update->fanout, t, &too_large);
 			return;
@@ -248,11 +232,7 @@ subrequest_store_read(const struct subrequest_pool *pool,
 {
 	struct update *update = subrequest->update;
 
-	/*
-	 * The read has ended without this slow target. Its late response would
-	 * be mixed into the next read, or into another client's update.
-	 * Test: test_late_response_to_a_read_is_ignored.
-	 */
+	/* Ignore a late response, whose slot may serve another read by now. */
 	if (subrequest->round != update->round)
 		return;
 	if (subrequest->kind == SUBREQUEST_DRY_RUN) {

@@ -101,12 +101,7 @@ find_unfinished(const struct update *update)
 static target_set
 find_written(const struct update *update)
 {
-	/*
-	 * A applies the write, B rejects it, and the next read confirms it.
-	 * That read has replaced the stamps of the guards with the new ones, so
-	 * a hint for C could only fail. C is left to a pass at once.
-	 * Test: test_write_that_a_read_confirms_leaves_no_hint.
-	 */
+	/* A read after the write has replaced the stamps that a hint needs. */
 	return update->is_written ? update->applied : TARGETS_EMPTY;
 }
 
@@ -120,11 +115,7 @@ find_to_hint(const struct update *update)
 
 	if (targets_is_empty(find_written(update)))
 		return TARGETS_EMPTY;
-	/*
-	 * B has refused the write, or its guards have failed. The same message
-	 * would fail again, and would only delay the pass that B needs.
-	 * Test: test_results_that_need_a_pass, "refused by one".
-	 */
+	/* A target that has rejected the write would also reject its hint. */
 	return targets_without(
 	    update->req->targets, update->applied | rejected);
 }
@@ -139,22 +130,15 @@ report_misses(const struct update *update)
 	if (update->zone == NULL)
 		return;
 	/*
-	 * Even if no target is known to have the write, the copies may differ.
-	 * One that has timed out may have applied it. And different RCODEs for
-	 * one request reveal an edit, or a target that refuses updates. Without
-	 * a pass, all would still be shown as in sync.
-	 * Test: test_results_that_need_a_pass.
+	 * Copies may differ even if none has confirmed. Different RCODEs reveal
+	 * an edit or a refusal, and a write that timed out may be applied.
 	 */
 	if (!targets_is_empty(update->applied) ||
 	    fanout_is_divergent(&update->fanout))
 		differing = update->req->targets;
 	else
 		differing = fanout_in_class(&update->fanout, OUTCOME_FAILED);
-	/*
-	 * A slow target is still writing, or will get a hint. If that counted
-	 * as a miss, each update would cause two transfers of the zone.
-	 * Test: test_write_continues_after_the_response.
-	 */
+	/* Spare the transfers if the write or a hint is still on its way. */
 	settled =
 	    update->applied | find_to_hint(update) | find_unfinished(update);
 	sync_missed(update->zone, targets_without(differing, settled));
@@ -199,12 +183,7 @@ report_read_misses(
     const struct updater *updater, const struct update *update, target_set read)
 {
 	target_set responded = read | update->txn.failed;
-	/*
-	 * B lacks the name's previous update, but has a hint for it, or had one
-	 * when the read began. A pass for that would cost a distant target two
-	 * transfers per lease. A hint that fails, or is late, requests its own.
-	 * Test: test_target_with_a_hint_needs_no_pass.
-	 */
+	/* Excuse a target with hints; a failed or late one requests a pass. */
 	target_set hinted = update->hinted | sync_hinted(update->zone);
 	target_set lagging = find_lagging(updater, &update->txn);
 
@@ -218,10 +197,10 @@ static void
 remember_versions(struct updater *updater, const struct update *update)
 {
 	/*
-	 * Only A applies an update, and its coalesced retry has read nothing.
-	 * The retry's empty stamps would replace those of the original. If A
-	 * then failed, B would give the name to a second client.
-	 * Test: test_version_is_remembered_after_a_retry.
+	 * Skip a coalesced retry, which has read nothing. Suppose that its
+	 * empty stamps replace the original's, and the only holder fails.
+	 * Another target would give the name to a second client. Test:
+	 * test_version_is_remembered_after_a_retry.
 	 */
 	if (update->zone == NULL || update->is_coalesced)
 		return;
@@ -268,10 +247,7 @@ is_settled(const struct update *update)
 	if (targets_is_empty(find_to_hint(update)))
 		return true;
 	/*
-	 * An earlier update of the name still waits for B, and will leave its
-	 * hint later. If ours came first, its guards would fail, because they
-	 * require the earlier version.
-	 * Test: test_hints_keep_the_order_of_a_name.
+	 * Wait for earlier updates, whose versions our hint's guards require.
 	 */
 	for (name = update->names; name != NULL; name = name->next) {
 		if (order_previous(name) != NULL)
@@ -339,12 +315,7 @@ set_state(struct updater *updater, struct update *update,
 	size_t t;
 
 	assert(update->state != UPDATE_DECIDED);
-	/*
-	 * A confirms the update while B has not applied it, or not even got it
-	 * yet. That write continues after the decision. Otherwise B would miss
-	 * each update for which it is not the fastest target.
-	 * Test: test_write_continues_after_the_response.
-	 */
+	/* Let a write continue to the slower targets after the decision. */
 	if (update->state != UPDATE_WRITING || state != UPDATE_DECIDED)
 		start_round(updater, update, targets);
 	update->state = state;
@@ -372,11 +343,7 @@ set_state(struct updater *updater, struct update *update,
 		update->delay_end_us = updater->now_us + DELAY_US;
 		break;
 	case UPDATE_WRITING:
-		/*
-		 * A has applied our first attempt, which another mux has
-		 * superseded. That must not confirm the second attempt.
-		 * Test: test_superseded_write_confirms_nothing.
-		 */
+		/* An earlier attempt must not confirm this one. */
 		update->applied = TARGETS_EMPTY;
 		fanout_send(&update->fanout, targets, updater->now_us);
 		break;
@@ -396,12 +363,7 @@ decide(struct updater *updater, struct update *update, enum rcode rcode)
 	update->is_silent =
 	    rcode == RCODE_SERVFAIL && update->fanout.is_failure_silent;
 	report_misses(update);
-	/*
-	 * A write that all targets have refused exists nowhere. If its version
-	 * were remembered, updates of the name would fail while any target is
-	 * down.
-	 * Test: test_refused_version_is_not_remembered.
-	 */
+	/* Do not remember a failed write, which may exist nowhere. */
 	if (rcode == RCODE_NOERROR)
 		remember_versions(updater, update);
 	if (update->retry != NULL) {
@@ -452,11 +414,7 @@ reserve(struct updater *updater, struct update *update, enum counter error)
 
 	if (cause == STAT_NO_CAUSE)
 		cause = error;
-	/*
-	 * The audit lines of this update can never fit into the log. After
-	 * SERVFAIL, the client would retry in vain.
-	 * Test: test_update_whose_lines_can_never_fit_is_refused.
-	 */
+	/* Refuse what can never be audited, so the client does not retry. */
 	if (cause == STAT_AUDIT_TOO_LARGE)
 		reject(updater, update, cause, RCODE_REFUSED);
 	else if (cause != STAT_NO_CAUSE)
@@ -469,23 +427,15 @@ static void
 end_coalescing(struct updater *updater, struct update *update)
 {
 	/*
-	 * A target has lost the original, which ends with SERVFAIL. The client
-	 * has retried for just that case, so the retry must get its own
-	 * attempt. Any other RCODE is final, and a second attempt could even
-	 * turn NOERROR into YXDOMAIN, because the original has created the
-	 * name.
-	 * Test: test_retry_of_a_failed_update_is_forwarded_after_its_deadline.
+	 * Any result but SERVFAIL is final. A second attempt could turn NOERROR
+	 * into YXDOMAIN, because the original has created the name.
 	 */
 	if (update->original_rcode != RCODE_SERVFAIL) {
 		update->is_coalesced = true;
 		decide(updater, update, update->original_rcode);
 		return;
 	}
-	/*
-	 * A target has lost the original, which fails only after a timeout. The
-	 * retry's own deadline has passed by then, and it would expire unsent.
-	 * Test: test_retry_of_a_failed_update_is_forwarded_after_its_deadline.
-	 */
+	/* Renew the deadline, which may have passed during the wait. */
 	update->fanout.deadline_us = mono_min(update->limit_us,
 	    updater->now_us +
 		updater->setup.conf->client_deadline_ms * UINT64_C(1000));
@@ -511,11 +461,7 @@ updater_submit(struct updater *updater, struct update *update,
 	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
 	error = name_table_add(&updater->names, update);
-	/*
-	 * If the table of names was full, the update is in only some of its
-	 * queues, and an update of the other names in between would go
-	 * unnoticed.
-	 */
+	/* Coalesce only an update that is in the queues of all its names. */
 	if (error == STAT_NO_CAUSE)
 		original = name_table_find_original(update);
 	if (original == NULL) {
@@ -523,10 +469,8 @@ updater_submit(struct updater *updater, struct update *update,
 		return;
 	}
 	/*
-	 * On slow storage, an update takes longer than Kea's timeout. Kea
-	 * closes its socket, and sends the update again. Queued behind the
-	 * original, each retry would expire, and Kea would never see a result.
-	 * Test: test_retries_cause_one_write.
+	 * Let the retry wait for the original's result. On slow storage it
+	 * would expire in the queue, and Kea listens only for the last retry.
 	 */
 	assert(original->retry == NULL);
 	original->retry = update;
@@ -548,10 +492,10 @@ is_first(const struct update *update, target_set *blocked)
 			if (entry->update->state != UPDATE_DECIDED)
 				return false;
 			/*
-			 * A has confirmed an addition that is still on its way
-			 * to B. If the deletion that follows overtook it there,
-			 * B would keep the record.
-			 * Test: test_slow_target_gets_a_name_in_order.
+			 * Keep the order at each target. Suppose that a
+			 * deletion overtakes an addition on its way to B: B
+			 * would keep the record. Test:
+			 * test_slow_target_gets_a_name_in_order.
 			 */
 			*blocked |= find_unfinished(entry->update);
 		}
@@ -563,12 +507,7 @@ is_first(const struct update *update, target_set *blocked)
 static uint64_t
 queue_limit_us(const struct updater *updater, const struct update *update)
 {
-	/*
-	 * After its deadline, a UDP client retries or gives up, and the update
-	 * would only lengthen the queue. A TCP client still waits, and would
-	 * get an error merely because an earlier update of the name was slow.
-	 * Test: test_deadline_limits_queueing_only_over_udp.
-	 */
+	/* Unlike a UDP client, a TCP client still waits after the deadline. */
 	if (update->req->is_tcp)
 		return update->fanout.deadline_us + updater->timeout_us;
 	return update->fanout.deadline_us;
@@ -581,11 +520,7 @@ start_attempt(struct updater *updater, struct update *update)
 	target_set enabled = update->req->targets & updater->enabled;
 
 	fanout_require(&update->fanout, enabled);
-	/*
-	 * With "all", B is known to be down. The update must fail, and there is
-	 * no rollback, so sending it to A would only make the copies differ.
-	 * Test: test_forwarded_only_if_enough_targets_are_up.
-	 */
+	/* Send nothing that is bound to fail, since there is no rollback. */
 	if (route_can_confirm(
 		updater->setup.conf, update->req->client, enabled, targets))
 		set_state(updater, update,
@@ -609,17 +544,13 @@ submit_requests(struct updater *updater, struct update *update)
 
 	if (targets_is_empty(ready) || !is_first(update, &blocked))
 		return;
-	/*
-	 * B goes down while the write waits for its turn there. The update
-	 * would keep its slot, and block its names, until B returns.
-	 * Test: test_unsent_write_is_dropped_if_its_target_goes_down.
-	 */
+	/* Do not hold the slot and the names for a target that is down. */
 	if (update->state != UPDATE_READING)
 		drop_unsent(update, targets_without(ready, updater->usable));
 	/*
-	 * A has rejected our write, which is still in flight to B. A read that
-	 * overtook it would return stamps that are about to change.
-	 * Test: test_read_waits_for_the_write_in_flight.
+	 * Let our write finish first. Suppose that a read overtakes it: it
+	 * would return stamps that are about to change. Test:
+	 * test_read_waits_for_the_write_in_flight.
 	 */
 	blocked |= update->writing;
 	TARGETS_FOREACH (t, targets_without(ready & updater->usable, blocked)) {
@@ -645,29 +576,18 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 	targets_remove(&update->writing, t);
 	if (subrequest->round != update->round) {
 		/*
-		 * A rejected this attempt, and we went on without B, which may
-		 * have applied it since. No hint covers that difference.
-		 * Test: test_result_of_an_abandoned_attempt_is_a_miss.
+		 * An abandoned attempt may have been applied, and has no hint.
 		 */
 		sync_missed(update->zone, targets_only(t));
 		return;
 	}
 	update->targets[t].progress = PROGRESS_DONE;
 	fanout_store(&update->fanout, t, outcome);
-	/*
-	 * A message with only prerequisites changes nothing. A target that is
-	 * down must not count as one update behind because of it.
-	 * Test: test_prerequisites_alone_are_not_missed.
-	 */
+	/* No target can miss a message that has only prerequisites. */
 	if (outcome->class == OUTCOME_APPLIED &&
 	    update->req->msg.counts[MSG_UPDATE] > 0)
 		targets_add(&update->applied, t);
-	/*
-	 * B refuses the write after the client has its response. If the report
-	 * waited for the release, which a silent C delays by a timeout, B would
-	 * be "in sync" meanwhile, and serve queries.
-	 * Test: test_late_refusal_is_reported_at_once.
-	 */
+	/* Report a late refusal now, since the release may take a timeout. */
 	if (update->state == UPDATE_DECIDED)
 		report_misses(update);
 }
@@ -679,11 +599,7 @@ updater_result(
 	const struct subrequest *subrequest =
 	    subrequest_release(&updater->pool, target, result->job_id);
 
-	/*
-	 * B has stalled once, and now responds again. If it stayed in the set,
-	 * its writes would be cancelled at once in every later burst.
-	 * Test: test_silent_target_does_not_fill_the_slots.
-	 */
+	/* Any response ends a stall. */
 	if (result->received.kind != FORWARD_NO_RESPONSE)
 		targets_remove(&updater->stalled, target);
 	if (subrequest->kind == SUBREQUEST_WRITE)
@@ -697,12 +613,9 @@ updater_result(
 
 /*
  * Returns the targets that have responded to all queries of an update's read,
- * with or without its dry run.
- *
- * B has the newest version of a name, but its zone is frozen, so its dry run
- * hangs. If B counted as unread, the update would be applied to A's outdated
- * records.
- * Test: test_slow_dry_run_does_not_hide_a_version.
+ * with or without its dry run. Suppose that B has the newest version, but its
+ * dry run hangs. Without B, the update would build on outdated records. Test:
+ * test_slow_dry_run_does_not_hide_a_version.
  */
 static target_set
 find_read(const struct update *update)
@@ -730,19 +643,15 @@ has_read_enough(const struct updater *updater, const struct update *update)
 	    update->req->targets & updater->enabled, &known);
 
 	/*
-	 * A applied our write, and B rejected it because another mux wrote
-	 * there first. If only B has been read, we would write again with a
-	 * higher version, and erase the other mux's record. So wait for A.
-	 * Test: test_applied_write_is_not_repeated_on_a_faster_target.
+	 * Wait for a target that has our write. Suppose that only A applied it,
+	 * because another mux wrote to B first. Having read only B, we would
+	 * write again, and erase that mux's record. Test:
+	 * test_applied_write_is_not_repeated_on_a_faster_target.
 	 */
 	if (!targets_is_empty(update->applied) &&
 	    !targets_overlap(read, update->applied))
 		return false;
-	/*
-	 * A is slow, and B responds quickly, but is being filled. If B counted,
-	 * the read would end without any target that can take the update.
-	 * Test: test_update_waits_for_a_slow_target_during_a_refill.
-	 */
+	/* Count only the copies that can take the update. */
 	return targets_count(targets_without(copies.writable,
 		   update->txn.pinned)) >= update->fanout.required;
 }
@@ -761,19 +670,10 @@ read_due_us(const struct updater *updater, struct update *update)
 	target_set rejecting =
 	    fanout_in_class(&update->fanout, OUTCOME_PREREQUISITE);
 
-	/*
-	 * A target that has gone down, or has failed one query, cannot become a
-	 * holder. Waiting for its other responses would only delay the client.
-	 * Test: test_read_does_not_wait_for_a_target_that_is_down.
-	 */
+	/* Do not wait for a target that can no longer become a holder. */
 	if (targets_is_empty(awaited))
 		return MONO_AT_ONCE;
-	/*
-	 * B drops packets, and is not known to be down yet. If each read waited
-	 * for its timeout, Kea would give up. Half of the client's time is left
-	 * for the write.
-	 * Test: test_late_response_to_a_read_is_ignored.
-	 */
+	/* Wait only half of the client's time, and leave half for the write. */
 	if (!update->has_grace && has_read_enough(updater, update)) {
 		update->has_grace = true;
 		update->grace_end_us = updater->now_us + deadline_us / 2;
@@ -781,39 +681,25 @@ read_due_us(const struct updater *updater, struct update *update)
 	if (!update->has_grace)
 		return MONO_NEVER;
 	/*
-	 * The update has been queued until just before its deadline, and B,
-	 * which has the newest version, responds a moment after A. If the
-	 * deadline ended this first read, the update would be applied to A's
-	 * outdated records.
-	 * Test: test_first_read_outlasts_the_deadline.
+	 * The first read gets its whole grace period. Suppose that it begins
+	 * near the deadline, and the only holder responds last. The update
+	 * would build on outdated records. Test:
+	 * test_first_read_outlasts_the_deadline.
 	 */
 	if (update->txn.attempts == 0)
 		return update->grace_end_us;
 	/*
-	 * B has rejected our write, so it probably has a higher version. If the
-	 * deadline ended this read with A's response alone, the update would be
-	 * applied to outdated records.
-	 * Test: test_late_read_waits_for_the_target_whose_guard_has_failed.
+	 * So does a target that has rejected our write: it is probably newer.
 	 */
 	if (targets_overlap(pending, rejecting))
 		return update->grace_end_us;
-	/*
-	 * One slow target has delayed the first read and the write already. If
-	 * it delayed this read too, Kea would time out, although another target
-	 * has responded each time.
-	 * Test: test_second_read_ends_at_the_deadline.
-	 */
+	/* Otherwise keep the deadline, since the delays of the reads add up. */
 	return mono_min(update->grace_end_us, update->fanout.deadline_us);
 }
 
 /*
  * Returns whether a read has too few responses, and a target that was down
- * during the read has returned.
- *
- * A host boots while B is switched off, and its own server A starts a moment
- * after the daemon. The first reads go to B alone, and would wait for B's
- * timeout, although A is up by then.
- * Test: test_read_restarts_when_a_target_returns.
+ * during the read has returned. It then need not wait for another's timeout.
  */
 static bool
 should_restart_read(const struct updater *updater, const struct update *update)
@@ -863,11 +749,8 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 		break;
 	case TXN_REJECTED:
 		/*
-		 * After an edit, A lacks a name that B has for another client.
-		 * With A's NXDOMAIN, Kea would try again to add the name,
-		 * without end if only B responds to that. So the kind of update
-		 * selects the RCODE, as in a plain zone.
-		 * Test: test_differing_rejections_end_a_replacement.
+		 * Select the RCODE by the kind of update, as in a plain zone.
+		 * The wrong one of two can make Kea retry without end.
 		 */
 		decide(updater, update,
 		    aggregate_rcode(update->fanout.kind,
@@ -924,12 +807,7 @@ end_read(struct updater *updater, struct update *update)
 	recall_versions(updater, update, &view);
 	step = txn_after_read(txn, &view);
 	txn->suspects = step.suspects;
-	/*
-	 * The dry runs have ended the update, so no write supplies the targets'
-	 * results. The client would not get their RCODE, and the log would not
-	 * say which target has rejected it.
-	 * Test: test_rejected_dry_run_gives_its_rcode.
-	 */
+	/* Without a write, the dry runs supply the RCODE and the log line. */
 	if (step.action == TXN_REJECTED || step.action == TXN_CONFLICT ||
 	    step.action == TXN_AGGREGATE)
 		adopt_dry_runs(updater, update);
@@ -1025,21 +903,12 @@ advance(struct updater *updater, struct update *update)
 			end_state(updater, update);
 		} else if (update->state == UPDATE_COALESCED) {
 			/*
-			 * A retry that another worker has relayed can have an
-			 * earlier limit than its original. If it expired first,
-			 * the original would keep a pointer to a released
-			 * update. So the original's limit ends both.
-			 * Test: test_retry_does_not_expire_before_its_original.
+			 * A retry never expires by itself, because its original
+			 * points to it. The original's limit ends both.
 			 */
 			return MONO_NEVER;
 		} else if (update->limit_us <= updater->now_us) {
-			/*
-			 * A target responds to each read and write just within
-			 * its timeout. Their sum needs a bound too, because a
-			 * reload waits only that long for the client's
-			 * response.
-			 * Test: test_retry_does_not_expire_before_its_original.
-			 */
+			/* Bound the total time, for which a reload waits. */
 			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 		} else {
 			return mono_min(due_us, update->limit_us);
@@ -1055,11 +924,7 @@ cancel(struct updater *updater, struct update *update)
 
 	drop_unsent(update, update->req->targets);
 	updater->stalled |= update->writing;
-	/*
-	 * This is called in each iteration until the results arrive. Repeated
-	 * cancellations would fill the queue to the target's thread.
-	 * Test: test_silent_target_does_not_fill_the_slots.
-	 */
+	/* Cancel only once, or the queue to the target's thread would fill. */
 	if (update->is_cancelled)
 		return;
 	update->is_cancelled = true;
@@ -1073,18 +938,10 @@ cancel(struct updater *updater, struct update *update)
 static bool
 may_cancel(const struct updater *updater, const struct update *update)
 {
-	/*
-	 * In a burst, a healthy target is a little behind the fastest one. It
-	 * would miss updates if they were cancelled at once.
-	 * Test: test_silent_target_does_not_fill_the_slots.
-	 */
+	/* Allow for a healthy target that is a little behind in a burst. */
 	if (updater->now_us >= update->fanout.sent_us + STRAGGLER_US)
 		return true;
-	/*
-	 * B has stopped responding. If each update waited that long for it, a
-	 * burst would fill all slots before B is known to be down.
-	 * Test: test_silent_target_does_not_fill_the_slots.
-	 */
+	/* Do not wait for a stalled target, or a burst would fill all slots. */
 	return targets_contain_all(updater->stalled, find_unfinished(update));
 }
 
@@ -1101,11 +958,7 @@ release(struct updater *updater, struct update *update)
 	TAILQ_REMOVE(&updater->updates, update, link);
 	assert(updater->ndecided > 0);
 	updater->ndecided--;
-	/*
-	 * An update that no target has applied must not show all of them as one
-	 * update behind.
-	 * Test: test_prerequisites_alone_are_not_missed.
-	 */
+	/* No target is behind on an update that none has applied. */
 	if (update->zone != NULL && !targets_is_empty(update->applied))
 		sync_applied(update->zone, update->applied);
 	updater->setup.release(updater->setup.arg, update);
@@ -1118,11 +971,7 @@ count_decided_max(const struct conf *conf)
 {
 	size_t slots = conf->max_inflight_updates;
 
-	/*
-	 * With several keys, one key gets only half of the slots. It would run
-	 * out of them before the limit is reached.
-	 * Test: test_dead_target_delays_no_client_among_several_keys.
-	 */
+	/* With several keys, one key gets only half of the slots. */
 	if (conf->nclients > 1)
 		slots /= 2;
 	return slots / 2;
@@ -1144,12 +993,7 @@ updater_run(struct updater *updater, target_set enabled, target_set usable,
 	for (update = TAILQ_FIRST(&updater->updates); update != NULL;
 	     update = next) {
 		next = TAILQ_NEXT(update, link);
-		/*
-		 * With "any", B drops packets. Each update is confirmed by A,
-		 * but would keep its slot until B's timeout, and new updates
-		 * would be dropped. So the oldest ones stop waiting.
-		 * Test: test_silent_target_does_not_fill_the_slots.
-		 */
+		/* Free the oldest slots, so a silent target cannot take all. */
 		if (update->state == UPDATE_DECIDED && ndecided > max_decided) {
 			ndecided--;
 			if (may_cancel(updater, update))
