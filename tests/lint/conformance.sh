@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Checks that every test named in doc/design/ARCHITECTURE.md 9 exists, and that
+# Checks that every test named in doc/design/ARCHITECTURE.md 7 exists, and that
 # every numbered statement in doc/design/THREATS.md has one in
 # tests/lint/claims.  Also checks the tests that comments in src/ name.
 #   sh conformance.sh SRCDIR
@@ -26,7 +26,7 @@ check_tests()
 
 tests=$(grep -o '[a-z]*/test_[a-z0-9_]*' doc/design/ARCHITECTURE.md |
     sed 's,/,/ ,')
-printf '%s\n' "$tests" | check_tests "doc/design/ARCHITECTURE.md 9"
+printf '%s\n' "$tests" | check_tests "doc/design/ARCHITECTURE.md 7"
 
 claims=$(grep '^[A-Z]' tests/lint/claims)
 printf '%s\n' "$claims" | cut -d ' ' -f 2- | check_tests tests/lint/claims
@@ -50,3 +50,9 @@ find src -name '*.[ch]' -exec sed 's/^[[:blank:]*]*//' {} + | tr '\n' ' ' |
 	# shellcheck disable=SC2086
 	grep -qF -e "$row" $files || fail "src/: $name has no row $row"
 done
+
+# Only the history of a loss or a race names a test (doc/CONTRIBUTING.md 2).
+found=$(find src -name '*.[ch]' -exec awk '/\/\*/ { has_history = 0 }
+    /Suppose/ { has_history = 1 }
+    / Tests?:/ && !has_history { print FILENAME ":" FNR }' {} +)
+[ -z "$found" ] || fail "a comment without a history names a test: $found"
