@@ -26,8 +26,9 @@ session_request(struct session *s, unsigned opcode)
 }
 
 /*
- * Consumes one letter of a script, and returns its result: R is REFUSED, G a
- * failed guard, and T a timeout. A dot and the end of the script are NOERROR.
+ * Consumes one letter of a script, and returns its result: R is REFUSED, N
+ * NOTAUTH, G a failed guard, L a request that is too large, and T a timeout. A
+ * dot and the end of the script are NOERROR.
  */
 static int
 script_respond(struct session *s, size_t target, const char **script)
@@ -35,6 +36,10 @@ script_respond(struct session *s, size_t target, const char **script)
 	switch (**script != '\0' ? *(*script)++ : '.') {
 	case 'R':
 		return RCODE_REFUSED;
+	case 'N':
+		return RCODE_NOTAUTH;
+	case 'L':
+		return SESSION_TOO_LARGE;
 	case 'G':
 		return RCODE_NXRRSET;
 	case 'T':

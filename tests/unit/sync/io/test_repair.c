@@ -23,6 +23,7 @@ static struct {
 	struct repair repair;
 	const char *script;
 	struct stamp stamp; /* of sync_host on the target */
+	bool omits_marker; /* messages must not have its guard */
 	struct sbuf sent;
 	char buf[256];
 	unsigned nmessages, nremovals;
@@ -66,7 +67,8 @@ session_exchange(struct session *s, size_t target)
 	rd_init(&r, s->request, builder_end(&s->builder, &msg));
 	r.pos = msg.prereq_start;
 	rr_read(&r, &rr);
-	assert_true(name_eq(&rr.owner, &marker_owner));
+	assert_int_equal(name_eq(&rr.owner, &marker_owner), !x.omits_marker);
+	r.pos = msg.prereq_start;
 	while (r.pos < r.end) {
 		bool is_prereq = r.pos < msg.update_start;
 		struct stamp stamp = {.count = 0};
@@ -158,6 +160,10 @@ test_repair_of_a_name(void **state)
 		true},
 	    {"guard fails", &current, "a1", "a2", "a50", "G", "-a+a2=;?;", "",
 		0, false},
+	    {"too large is no reason to test permissions", &current, "",
+		"a1 t1", "*50", "L", "+a1+t1=;+a1=;+t1=;=;", "*50", 0, false},
+	    {"CNAME is deleted in one message", &current, "c1", "", "c50", "",
+		"-c=;", "c50", 1, false},
 	    {"other CNAME", &current, "c1", "c2", "c50", "", "+c2=;=;", "c50",
 		1, false},
 	    {"TTL of a CNAME", &current, "c1", "C1", "c50", "", "-c;+c1=;=;",
@@ -203,13 +209,24 @@ test_repair_of_a_name(void **state)
 	}
 }
 
+/* Replaces the addresses of three names by wanted, or by nothing if NULL. */
 static void
-transfer_three_names(void)
+repair_three_names(const char *wanted)
 {
 	struct name name = name_of("1.example.test.");
+	unsigned transfer;
 
-	for (; name.data[1] <= '3'; name.data[1]++)
-		transfer_rr(&x.diff, STALE, rr_of(&name, "a1"));
+	for (transfer = 0; transfer < 2; transfer++) {
+		for (name.data[1] = '1'; name.data[1] <= '3'; name.data[1]++) {
+			transfer_rr(&x.diff, STALE, rr_of(&name, "a1"));
+			if (wanted != NULL)
+				transfer_rr(
+				    &x.diff, HOLDER, rr_of(&name, wanted));
+		}
+		if (transfer == 0)
+			assert_true(diff_end_first(&x.diff, x.session.targets));
+	}
+	repair_all("*50");
 }
 
 /* The first batch has one name, and the second has two. */
@@ -223,6 +240,7 @@ test_failed_batch(void **state)
 	    {"marker has changed", "GG", 2, 0, 0},
 	    {"one stamp has changed", ".G.G.", 5, 2, 2},
 	    {"timeout", ".T", 2, 1, 3},
+	    {"no second half after a timeout", ".G.T", 4, 1, 2},
 	    {"second round", "R.R", 6, 3, 3},
 	};
 	size_t i;
@@ -230,10 +248,7 @@ test_failed_batch(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		set_up(rows[i].script);
-		transfer_three_names();
-		assert_true(diff_end_first(&x.diff, x.session.targets));
-		transfer_three_names();
-		repair_all("*50");
+		repair_three_names(NULL);
 		check_row_int(rows[i].name, x.nmessages, rows[i].nmessages);
 		check_row_int(
 		    rows[i].name, x.repair.nwritten, rows[i].nwritten);
@@ -247,10 +262,7 @@ test_repair_pauses_between_batches(void **state)
 {
 	(void)state;
 	set_up("");
-	transfer_three_names();
-	assert_true(diff_end_first(&x.diff, x.session.targets));
-	transfer_three_names();
-	repair_all("*50");
+	repair_three_names(NULL);
 	assert_int_equal(x.slept_us, BATCH_US);
 }
 
@@ -296,6 +308,60 @@ test_truncated_soa_is_not_written(void **state)
 	    repair_serial(&x.session, STALE, &soa, 1), RCODE_FORMERR);
 }
 
+/* Each name needs three messages. The second batch has two names. */
+static void
+test_no_name_is_tried_after_a_timeout(void **state)
+{
+	(void)state;
+	set_up("...T");
+	repair_three_names("c1");
+	assert_int_equal(x.nmessages, 4);
+}
+
+static void
+test_malformed_marker_is_no_guard(void **state)
+{
+	(void)state;
+	set_up("");
+	x.diff.bad_markers = targets_only(STALE);
+	x.omits_marker = true;
+	repair_three_names(NULL);
+	assert_int_equal(x.repair.nwritten, 3);
+}
+
+static void
+test_plain_repair_needs_no_marker_or_permission_for_stamps(void **state)
+{
+	(void)state;
+	set_up("R");
+	x.repair.kind = REPAIR_PLAIN;
+	x.omits_marker = true;
+	repair_three_names(NULL);
+	assert_int_equal(x.repair.nwritten, 3);
+	assert_null(strchr(x.sent.text, '?'));
+}
+
+static void
+test_failed_target_is_not_purged(void **state)
+{
+	(void)state;
+	set_up("");
+	x.diff.expiry = current.purged;
+	x.stamp = stamp_of("a10");
+	transfer_host(&x.diff, STALE, "a10", "");
+	session_fail(&x.session, STALE, "timeout");
+	assert_false(repair_purge_batch(&x.repair));
+}
+
+static void
+test_notauth_is_reported_as_a_refusal(void **state)
+{
+	(void)state;
+	set_up("N");
+	assert_false(repair_marker(&x.session, STALE, &filling, &current));
+	assert_non_null(strstr(x.session.errors[STALE], "refused (NOTAUTH)"));
+}
+
 int
 main(void)
 {
@@ -307,6 +373,12 @@ main(void)
 	    cmocka_unit_test(test_marker_needs_the_permission_for_stamps),
 	    cmocka_unit_test(test_lost_race_for_a_marker_is_no_failure),
 	    cmocka_unit_test(test_truncated_soa_is_not_written),
+	    cmocka_unit_test(test_no_name_is_tried_after_a_timeout),
+	    cmocka_unit_test(test_malformed_marker_is_no_guard),
+	    cmocka_unit_test(
+		test_plain_repair_needs_no_marker_or_permission_for_stamps),
+	    cmocka_unit_test(test_failed_target_is_not_purged),
+	    cmocka_unit_test(test_notauth_is_reported_as_a_refusal),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -5,9 +5,13 @@
 
 #include "lib/net/sock.h"
 #include "conf_build.h"
+#include "fail_call.h"
 #include "fake_clock.h"
 #include "hex.h"
 #include "sync_build.h"
+
+#define conf_tsig_hmac(...) (!call_fails() && conf_tsig_hmac(__VA_ARGS__))
+#include "sync/io/session.c"
 
 static struct {
 	struct conf conf;
@@ -329,6 +333,43 @@ test_only_a_transfer_is_reported_as_aborted(void **state)
 	assert_null(strstr(x.session->errors[0], "AXFR"));
 }
 
+static void
+test_sleep_ends_without_a_usable_target(void **state)
+{
+	uint64_t start_us = clock_us;
+
+	(void)state;
+	set_up(false);
+	x.session->usable = TARGETS_EMPTY;
+	session_sleep(x.session, SECOND);
+	assert_true(clock_us - start_us < SECOND);
+}
+
+static void
+test_no_work_is_urgent_without_a_callback(void **state)
+{
+	(void)state;
+	set_up(false);
+	assert_false(session_delays_urgent_work(x.session));
+}
+
+static void
+test_each_failed_call_fails_a_new_session(void **state)
+{
+	struct session *session = NULL;
+	unsigned n;
+
+	(void)state;
+	set_up(true);
+	for (n = 1; session == NULL; n++) {
+		failing_call = n;
+		session = session_new(&x.conf, x.addrs);
+		assert_int_equal(session != NULL, failing_call > 0);
+	}
+	failing_call = 0;
+	session_free(session);
+}
+
 int
 main(void)
 {
@@ -346,6 +387,9 @@ main(void)
 	    cmocka_unit_test(test_key_of_a_baseline_is_kept),
 	    cmocka_unit_test(test_only_refusals_may_be_unsigned),
 	    cmocka_unit_test(test_only_a_transfer_is_reported_as_aborted),
+	    cmocka_unit_test(test_sleep_ends_without_a_usable_target),
+	    cmocka_unit_test(test_no_work_is_urgent_without_a_callback),
+	    cmocka_unit_test(test_each_failed_call_fails_a_new_session),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
