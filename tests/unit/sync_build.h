@@ -119,9 +119,10 @@ metadata_rr(
 	return rr;
 }
 
-/* Adds a record to a comparison, as a transfer does. */
-static inline void
-transfer_rr(struct diff *d, size_t target, struct rr rr)
+/* Adds a record to a comparison, as a transfer does. Returns the result of
+ * diff_add(). */
+static inline bool
+try_transfer_rr(struct diff *d, size_t target, struct rr rr)
 {
 	uint8_t buf[1024];
 	struct wr w;
@@ -131,8 +132,16 @@ transfer_rr(struct diff *d, size_t target, struct rr rr)
 	wr_u16(&w, rr.type);
 	wr_u32(&w, rr.ttl);
 	rdata_write_canonical(&w, rr.type, rr.rdata);
-	if (!wr_ok(&w) ||
-	    !diff_add(d, target, &(struct record){.data = buf, .len = w.pos}))
+	if (!wr_ok(&w))
+		abort();
+	return diff_add(d, target, &(struct record){.data = buf, .len = w.pos});
+}
+
+/* Like try_transfer_rr(), but aborts on failure. */
+static inline void
+transfer_rr(struct diff *d, size_t target, struct rr rr)
+{
+	if (!try_transfer_rr(d, target, rr))
 		abort();
 }
 

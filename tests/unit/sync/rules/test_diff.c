@@ -2,8 +2,13 @@
 /* Tests the comparison of zones from two transfers per target. */
 #include "sync/rules/diff.h"
 
+#include "fail_call.h"
 #include "hex.h"
 #include "sync_build.h"
+
+#define metadata_hash(...) (!call_fails() && metadata_hash(__VA_ARGS__))
+#define name_sums_add(...) (!call_fails() && name_sums_add(__VA_ARGS__))
+#include "sync/rules/diff.c"
 
 static void
 test_persistent_differences_are_found(void **state)
@@ -239,6 +244,71 @@ test_baseline_needs_all_targets(void **state)
 	}
 }
 
+static void
+test_stamp_needs_a_hash_as_its_owner(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct rr rr = stamp_rr(&sync_host, "a50");
+
+	(void)state;
+	rr.owner = name_of("x._ddns-mux.example.test");
+	transfer_rr(&d, 0, rr);
+	assert_int_equal(d.newest[0], VERSION_NONE);
+	diff_free(&d);
+}
+
+static void
+test_zone_too_long_for_sync_has_no_metadata(void **state)
+{
+	struct name zone = {.len = 1}, owner;
+	struct diff d = {.zone = &zone};
+
+	(void)state;
+	for (; zone.len <= CONF_SYNC_ZONE_LEN_MAX; zone.len += 2)
+		memcpy(zone.data + zone.len - 1, "\1x", 3);
+	owner = metadata_owner(&zone, NULL);
+	transfer_rr(&d, 0, rr_of(&owner, "t1"));
+	assert_int_equal(d.bad_markers, TARGETS_EMPTY);
+	assert_int_equal(d.nowners[0], 1);
+	diff_free(&d);
+}
+
+static void
+test_two_names_with_one_id_fail_the_comparison(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+
+	(void)state;
+	transfer_host(&d, 0, "", "a1");
+	assert_true(diff_end_first(&d, 3));
+	transfer_host(&d, 0, "", "a1");
+	d.names->hash.label[0]++;
+	assert_false(try_transfer_rr(&d, 1, rr_of(&sync_host, "a1")));
+	diff_free(&d);
+}
+
+static void
+test_each_failed_call_fails_the_comparison(void **state)
+{
+	bool ok = false;
+	unsigned n;
+
+	(void)state;
+	for (n = 1; !ok; n++) {
+		struct diff d = {.zone = &sync_zone, .expiry = 20};
+
+		failing_call = n;
+		ok = try_transfer_rr(&d, 0, rr_of(&sync_host, "a1")) &&
+		     try_transfer_rr(&d, 0, stamp_rr(&sync_host, PIN)) &&
+		     try_transfer_rr(&d, 1, stamp_rr(&sync_host, "a20")) &&
+		     diff_end_first(&d, 3) &&
+		     try_transfer_rr(&d, 0, rr_of(&sync_host, "a1"));
+		assert_int_equal(ok, failing_call > 0);
+		diff_free(&d);
+	}
+	failing_call = 0;
+}
+
 int
 main(void)
 {
@@ -253,6 +323,10 @@ main(void)
 	    cmocka_unit_test(test_pins_do_not_expire_and_are_bounded),
 	    cmocka_unit_test(test_full_digest_table_fails_its_target),
 	    cmocka_unit_test(test_baseline_needs_all_targets),
+	    cmocka_unit_test(test_stamp_needs_a_hash_as_its_owner),
+	    cmocka_unit_test(test_zone_too_long_for_sync_has_no_metadata),
+	    cmocka_unit_test(test_two_names_with_one_id_fail_the_comparison),
+	    cmocka_unit_test(test_each_failed_call_fails_the_comparison),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -123,6 +123,9 @@ test_right_is_moved(void **state)
 		RIGHT_CONTESTED, .flagged = ONLY_SOURCE},
 	    {"that daemon is corrected", {{CURRENT, "", ""}, {CURRENT, "", ""}},
 		RIGHT_NONE, .flagged = ONLY_SOURCE},
+	    {"a restored flag grants the source nothing",
+		{{CURRENT, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED,
+		.restarted = 2},
 	};
 
 	(void)state;
@@ -478,6 +481,20 @@ test_no_right_without_a_marker(void **state)
 	free_passes(&p);
 }
 
+static void
+test_source_with_a_malformed_stamp_decides_no_conflict(void **state)
+{
+	static const struct copy copies[COPIES] = {{FLAGGED, "!", "a1"},
+	    {CURRENT, "a30+", "a2"}, {CURRENT, "a30+", "a3"}};
+	struct passes p = {.source = SOURCE, .uninterrupted = 7};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(p.edits.right, RIGHT_HELD);
+	assert_int_equal(p.diff.names->verdict, NAME_CONFLICT);
+	free_passes(&p);
+}
+
 int
 main(void)
 {
@@ -496,6 +513,8 @@ main(void)
 	    cmocka_unit_test(test_no_right_without_a_marker),
 	    cmocka_unit_test(
 		test_change_is_an_edit_only_on_an_uninterrupted_source),
+	    cmocka_unit_test(
+		test_source_with_a_malformed_stamp_decides_no_conflict),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
 /* The stored format of stamps and markers, which all releases must share. */
 #include "sync/rules/metadata.h"
 
+#include "sync/rules/unmark.h"
 #include "hex.h"
 #include "sync_build.h"
 
@@ -110,6 +111,7 @@ test_only_canonical_markers_parse(void **state)
 	    "ddns-mux1 " V0 " " V20 " " V10 " " V0,
 	    "ddns-mux1 " V10 " " TOO_HIGH " " V10 " " V0,
 	    "ddns-mux1 " V10 " " V20 " " TOO_HIGH " " V0,
+	    "ddns-mux1 " V10 " " V20 " " V10 " " TOO_HIGH,
 	    "ddns-mux1 " V10 " " V20 "," V10 " " V0,
 	    "ddns-mux1 " V10 " " V20 " " V10 " " V0 " ",
 	    "ddns-mux1 " V10 " " V20 " " V10,
@@ -181,6 +183,42 @@ test_guards_and_writes_follow_rfc2136(void **state)
 	assert_true(rd_at_end(&r));
 }
 
+static void
+test_unmark_takes_only_markers_and_stamps(void **state)
+{
+	static const struct row {
+		const char *name;
+		const char *stamp; /* NULL: a marker with this lineage */
+		uint64_t lineage;
+		uint16_t type;
+		bool has_other_owner, is_taken;
+	} rows[] = {
+	    {"marker", NULL, 7, TYPE_TXT, false, true},
+	    {"marker of another type", NULL, 7, TYPE_DHCID, false, false},
+	    {"marker without data", NULL, 0, TYPE_TXT, false, false},
+	    {"stamp", "a50", 0, TYPE_CNAME, false, true},
+	    {"stamp of another type", "a50", 0, TYPE_NS, false, false},
+	    {"stamp with another owner", "a50", 0, TYPE_CNAME, true, false},
+	    {"malformed stamp", "!", 0, TYPE_CNAME, false, false},
+	};
+	struct unmark_record record;
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct marker marker = {.lineage = row->lineage};
+		struct rr rr = row->stamp != NULL
+				   ? stamp_rr(&sync_host, row->stamp)
+				   : metadata_rr(NULL, NULL, &marker);
+
+		rr.type = row->type;
+		if (row->has_other_owner)
+			rr.owner = name_of("x._ddns-mux.example.test");
+		check_row_int(row->name,
+		    unmark_parse(&sync_zone, 0, &rr, &record), row->is_taken);
+	}
+}
+
 int
 main(void)
 {
@@ -190,6 +228,7 @@ main(void)
 	    cmocka_unit_test(test_largest_stamps_fit),
 	    cmocka_unit_test(test_only_canonical_markers_parse),
 	    cmocka_unit_test(test_guards_and_writes_follow_rfc2136),
+	    cmocka_unit_test(test_unmark_takes_only_markers_and_stamps),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -156,6 +156,22 @@ test_name_count_is_limited(void **state)
 	name_sums_free(&s);
 }
 
+static void
+test_many_scattered_records_of_a_name_are_merged(void **state)
+{
+	struct name_sums s = {.sums = NULL};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i <= INSERTION_SORT_MAX; i++) {
+		add(&s, 0, 1);
+		add(&s, 1, 1);
+	}
+	name_sums_finish(&s);
+	assert_int_equal(name_sums_get(&s, names[0]), INSERTION_SORT_MAX + 1);
+	name_sums_free(&s);
+}
+
 int
 main(void)
 {
@@ -164,6 +180,7 @@ main(void)
 	    cmocka_unit_test(test_sums_ignore_record_order),
 	    cmocka_unit_test(test_only_differing_names_are_kept),
 	    cmocka_unit_test(test_name_count_is_limited),
+	    cmocka_unit_test(test_many_scattered_records_of_a_name_are_merged),
 	};
 
 	return cmocka_run_group_tests_name("name_sums", tests, set_up, NULL);

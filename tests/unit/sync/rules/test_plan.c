@@ -60,6 +60,9 @@ test_classification(void **state)
 		}
 		check_row_int(row->name, p.known.purged, row->floor);
 		check_row(row->name, p.is_comparable != row->is_incomparable);
+		if (row->is_incomparable)
+			check_row(
+			    row->name, !plan_is_conclusive(&p, p.targets));
 	}
 }
 
@@ -182,6 +185,9 @@ static const struct pin_row {
 	{{FLAGGED, "a50 z50", "a1 z1"}, {CURRENT, PIN, "a1"}}, .conflicts = 3},
     {"a lease, and only the pin is left",
 	{{FLAGGED, "a50 z50", "a1 z1"}, {CURRENT, PIN, ""}}, .repaired = 2},
+    {"a lease with a malformed stamp keeps no pin",
+	{{FLAGGED, "", "a1"}, {CURRENT, PIN, "a1"}, {CURRENT, "!", "a1 z1"}},
+	.repaired = 3, .conflicts = 4},
     {"the same lease", {{FLAGGED, "a50 z50", "a1 z1"}, {CURRENT, PIN, "a1 z1"}},
 	.repaired = 3},
     {"an edit of the name",
@@ -437,6 +443,17 @@ test_fill_needs_a_current_copy(void **state)
 	free_passes(&p);
 }
 
+static void
+test_target_in_conflict_is_not_catching_up(void **state)
+{
+	struct plan p = {
+	    .findings = {{.behind = 1}, {.behind = 1, .conflicts = 1}}};
+
+	(void)state;
+	assert_true(plan_is_catching_up(&p, 0));
+	assert_false(plan_is_catching_up(&p, 1));
+}
+
 int
 main(void)
 {
@@ -450,6 +467,7 @@ main(void)
 	    cmocka_unit_test(test_conflicts_are_counted),
 	    cmocka_unit_test(test_serial),
 	    cmocka_unit_test(test_fill_needs_a_current_copy),
+	    cmocka_unit_test(test_target_in_conflict_is_not_catching_up),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

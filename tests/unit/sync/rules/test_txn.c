@@ -664,6 +664,21 @@ test_remembered_versions(void **state)
 	}
 }
 
+static void
+test_count_of_a_remembered_stamp_is_not_trusted(void **state)
+{
+	static struct stamp_cache cache;
+
+	(void)state;
+	begin();
+	add(MSG_UPDATE, "a=");
+	names->stamp = stamp_of("a50");
+	names->stamp.count = STAMP_TYPES_MAX + 1;
+	stamp_cache_store(&cache, &x, 5);
+	names->stamp = stamp_of("a50");
+	assert_false(stamp_cache_has_newer(&cache, &x, 0));
+}
+
 int
 main(void)
 {
@@ -685,6 +700,7 @@ main(void)
 	    cmocka_unit_test(
 		test_marker_query_is_shared_unless_guards_have_failed),
 	    cmocka_unit_test(test_write_is_groupable_with_those_of_its_key),
+	    cmocka_unit_test(test_count_of_a_remembered_stamp_is_not_trusted),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);
