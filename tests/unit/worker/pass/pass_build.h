@@ -32,6 +32,7 @@ struct copy {
 	const char *stamp, *records; /* of sync_host */
 	struct name other; /* has an address, unless its len is 0 */
 	unsigned nexpired; /* other stamps, just below the floor */
+	unsigned nadded; /* further names, with an address and no stamp */
 	struct signing signing;
 	bool has_second_marker, has_no_soa, is_stalled;
 };
@@ -197,6 +198,8 @@ session_transfer(struct session *s, struct diff *d)
 			transfer_rr(d, t, rr_of(&copy->other, "a1"));
 		for (i = 0; i < copy->nexpired; i++, name.data[2]++)
 			transfer_rr(d, t, stamp_rr(&name, "a19"));
+		for (i = 0; i < copy->nadded; i++, name.data[2]++)
+			transfer_rr(d, t, rr_of(&name, "a1"));
 	}
 	if (x.ntransfers++ == 0)
 		assert_true(diff_end_first(d, s->targets));

@@ -178,6 +178,23 @@ test_no_stamp_above_a_lowered_floor_is_purged(void **state)
 }
 
 static void
+take_a_minute(void)
+{
+	clock_us += 60 * SECOND;
+}
+
+static void
+test_purge_has_a_time_limit(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].nexpired = 20;
+	x.on_write = take_a_minute;
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+}
+
+static void
 test_new_marker_ends_the_backoff(void **state)
 {
 	size_t i;
@@ -418,6 +435,40 @@ test_serial_is_raised_until_the_target_responds(void **state)
 }
 
 static void
+lose_soa_on_b(void)
+{
+	x.copies[B].has_no_soa = true;
+}
+
+static void
+test_serial_is_not_raised_without_an_soa(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].serial--;
+	x.on_transfer = lose_soa_on_b;
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
+replace_b(void)
+{
+	x.copies[B].serial = 1;
+	sync_target_replaced(x.sync, B);
+}
+
+static void
+test_target_replaced_during_a_pass_is_not_restored(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.on_transfer = replace_b;
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
+}
+
+static void
 test_abandoned_transfer_keeps_in_sync(void **state)
 {
 	(void)state;
@@ -481,6 +532,19 @@ test_edit_is_logged_when_it_has_a_version(void **state)
 	assert_int_equal(count_logged("direct edit:"), 1);
 }
 
+static void
+test_warnings_of_undone_edits_are_limited(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	log_set_level(LEVEL_WARNING);
+	x.copies[A].nadded = x.copies[B].nadded = 21;
+	request_pass();
+	x.copies[B].nadded = 0;
+	request_pass();
+	assert_int_equal(count_logged("undone"), 20);
+}
+
 /* All 20 stamps would take five batches per target. */
 static void
 test_edit_shortens_a_purge(void **state)
@@ -532,6 +596,33 @@ test_conflict_is_kept_while_one_side_is_down(void **state)
 	assert_string_equal(x.status[A].reason, x.status[B].reason);
 }
 
+static void
+test_conflict_does_not_keep_the_text_of_a_failure(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	request_pass();
+	stop_b();
+	x.copies[A].has_no_soa = true;
+	request_pass();
+	x.copies[A].has_no_soa = false;
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "cannot be compared now"));
+}
+
+static void
+test_target_in_conflict_verifies_another(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	set_usable(BOTH);
+	x.status[A].state = SYNC_CONFLICT;
+	miss_on_b();
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_IN_SYNC);
+}
+
 /* Reasons and summaries */
 
 static void
@@ -572,6 +663,43 @@ test_failed_source_shows_that_edits_are_not_copied(void **state)
 }
 
 static void
+test_failed_source_with_its_right_shows_only_the_error(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	set_host(B, "a50", "a1");
+	x.script = "T";
+	request_pass();
+	assert_string_equal(x.status[A].reason, "timeout");
+}
+
+static void
+test_right_to_edit_is_described_only_if_judged(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	memset(&x.cache, 0, sizeof(x.cache));
+	start_worker();
+	x.copies[A].marker = unmarked;
+	stop_b();
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "needs all name servers"));
+	assert_null(strstr(x.status[A].reason, "direct edits"));
+}
+
+static void
+test_copy_older_than_a_disabled_target_has_a_reason(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].marker.synced = x.copies[A].marker.purged = FLOOR - 1;
+	sync_set_targets(
+	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "older than a disabled"));
+}
+
+static void
 test_command_for_a_conflict_is_safe_to_paste(void **state)
 {
 	char text[NAME_TEXT_MAX] = "";
@@ -587,6 +715,16 @@ test_command_for_a_conflict_is_safe_to_paste(void **state)
 	x.copies[A].other = name_of(text);
 	request_pass();
 	assert_null(strstr(x.status[A].reason, "ddns-muxctl sync"));
+}
+
+static void
+test_ordinary_name_in_a_command_is_not_quoted(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].other = name_of("_a-b.example.test.");
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "--name _a-b.example"));
 }
 
 static void
@@ -649,6 +787,7 @@ main(void)
 	    cmocka_unit_test(test_target_that_refuses_its_nonce_is_left_out),
 	    cmocka_unit_test(test_checkpoint_is_followed_by_a_purge),
 	    cmocka_unit_test(test_no_stamp_above_a_lowered_floor_is_purged),
+	    cmocka_unit_test(test_purge_has_a_time_limit),
 	    cmocka_unit_test(test_new_marker_ends_the_backoff),
 	    cmocka_unit_test(test_update_arrives_between_the_transfers),
 	    cmocka_unit_test(test_name_vanishes_between_the_transfers),
@@ -663,20 +802,32 @@ main(void)
 	    cmocka_unit_test(test_target_goes_down_during_its_repair),
 	    cmocka_unit_test(test_target_returns_during_a_pass),
 	    cmocka_unit_test(test_serial_is_raised_until_the_target_responds),
+	    cmocka_unit_test(test_serial_is_not_raised_without_an_soa),
+	    cmocka_unit_test(
+		test_target_replaced_during_a_pass_is_not_restored),
 	    cmocka_unit_test(test_abandoned_transfer_keeps_in_sync),
 	    cmocka_unit_test(test_abandoned_transfer_is_no_warning),
 	    cmocka_unit_test(test_abandoned_transfer_renews_no_conflict),
 	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
 	    cmocka_unit_test(test_edit_is_logged_when_it_has_a_version),
+	    cmocka_unit_test(test_warnings_of_undone_edits_are_limited),
 	    cmocka_unit_test(test_edit_shortens_a_purge),
 	    cmocka_unit_test(test_baseline_ends_with_its_floor),
 	    cmocka_unit_test(test_conflict_has_one_text_on_both_sides),
 	    cmocka_unit_test(test_conflict_is_kept_while_one_side_is_down),
+	    cmocka_unit_test(test_conflict_does_not_keep_the_text_of_a_failure),
+	    cmocka_unit_test(test_target_in_conflict_verifies_another),
 	    cmocka_unit_test(test_repair_without_effect_fails_its_target),
 	    cmocka_unit_test(test_large_repair_is_logged_at_its_end),
 	    cmocka_unit_test(
 		test_failed_source_shows_that_edits_are_not_copied),
+	    cmocka_unit_test(
+		test_failed_source_with_its_right_shows_only_the_error),
+	    cmocka_unit_test(test_right_to_edit_is_described_only_if_judged),
+	    cmocka_unit_test(
+		test_copy_older_than_a_disabled_target_has_a_reason),
 	    cmocka_unit_test(test_command_for_a_conflict_is_safe_to_paste),
+	    cmocka_unit_test(test_ordinary_name_in_a_command_is_not_quoted),
 	    cmocka_unit_test(test_only_a_loss_of_all_markers_is_a_warning),
 	    cmocka_unit_test(test_signing_warning_lasts_until_the_keys_match),
 	};

@@ -253,6 +253,17 @@ test_request_ends_the_backoff(void **state)
 }
 
 static void
+test_restart_ends_the_backoff(void **state)
+{
+	const struct schedule_triggers triggers = {.reconnected_us = START};
+	struct schedule s = {.retries = 20, .backoff_us = 8 * SECOND};
+
+	(void)state;
+	schedule_begin_pass(&s, &triggers, PASS_RECONNECTED, START);
+	assert_true(retry_delay_us(&s, false) < SECOND);
+}
+
+static void
 test_abandoned_transfer_is_repeated_last(void **state)
 {
 	const struct schedule_result result = {
@@ -280,6 +291,7 @@ main(void)
 	    cmocka_unit_test(test_pause_follows_the_transfer_time),
 	    cmocka_unit_test(test_omitted_pass_serves_no_request),
 	    cmocka_unit_test(test_request_ends_the_backoff),
+	    cmocka_unit_test(test_restart_ends_the_backoff),
 	    cmocka_unit_test(test_abandoned_transfer_is_repeated_last),
 	};
 

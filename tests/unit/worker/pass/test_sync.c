@@ -246,6 +246,20 @@ test_conflict_is_not_ended_by_an_omitted_pass(void **state)
 }
 
 static void
+test_reason_is_shown_again_after_a_reload(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "a" FUTURE, "a1");
+	set_host(B, "a" FUTURE, "a1");
+	request_pass();
+	memset(x.status, 0, sizeof(x.status));
+	start_worker();
+	assert_true(run_pass());
+	assert_non_null(strstr(x.status[A].reason, "check the clock"));
+}
+
+static void
 test_second_edit_survives_after_an_omitted_pass(void **state)
 {
 	(void)state;
@@ -260,17 +274,24 @@ test_second_edit_survives_after_an_omitted_pass(void **state)
 
 /* The order of passes */
 
+/* Adds a second zone. All transfers fail, as the copies have only one. */
 static void
-test_zones_take_turns(void **state)
+add_zone(void)
 {
-	(void)state;
-	set_up(2, TARGET_NONE);
 	sync_free(x.sync);
 	x.sync = NULL;
 	x.zones[1] = name_of("example.text.");
 	x.conf.sync_zones.count = 2;
 	x.copies[A].has_no_soa = x.copies[B].has_no_soa = true;
 	start_worker();
+}
+
+static void
+test_zones_take_turns(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	add_zone();
 	sync_missed(sync_next_zone(x.sync, A, &(size_t){1}), BOTH);
 	sync_missed(x.zone, BOTH);
 	request_pass();
@@ -296,6 +317,87 @@ test_transfer_yields_only_if_that_helps(void **state)
 	clock_us += 3600 * SECOND;
 	x.on_transfer = request_while_stalled;
 	assert_true(run_pass());
+}
+
+static void
+disable_while_stalled(void)
+{
+	sync_set_targets(x.sync, BOTH, BOTH, TARGETS_EMPTY);
+	assert_true(x.session.must_yield(x.sync, 0, BOTH));
+}
+
+static void
+test_transfer_yields_when_a_target_is_disabled(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	clock_us += 3600 * SECOND;
+	x.on_transfer = disable_while_stalled;
+	assert_true(run_pass());
+}
+
+static void
+expect_late_yield(void)
+{
+	assert_false(x.session.must_yield(x.sync, 0, TARGETS_EMPTY));
+	assert_true(x.session.must_yield(x.sync, SECOND, TARGETS_EMPTY));
+}
+
+static void
+test_transfer_yields_to_a_routine_pass_only_when_late(void **state)
+{
+	size_t i;
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	add_zone();
+	request_pass();
+	/* Use up the prompt retries, which are urgent. */
+	for (i = 0; i < 20; i++)
+		(void)run_pass();
+	clock_us += 60 * SECOND;
+	x.on_transfer = expect_late_yield;
+	assert_true(run_pass());
+}
+
+static void
+take_a_second(void)
+{
+	clock_us += SECOND;
+}
+
+static void
+test_only_limited_requests_cause_a_pause(void **state)
+{
+	static const struct row {
+		const char *name;
+		bool is_limited, is_requested, has_pause;
+	} rows[] = {
+	    {"limited request", true, false, true},
+	    {"and a full request", true, true, false},
+	    {"restart", false, false, false},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		set_up(2, TARGET_NONE);
+		if (row->is_limited)
+			sync_request_limited(x.sync, mono_us());
+		else
+			restart_target(B);
+		if (row->is_requested)
+			sync_request(x.sync, mono_us());
+		raise_serial();
+		x.on_transfer = take_a_second;
+		check_row(row->name, run_pass());
+		sync_request_limited(x.sync, mono_us());
+		if (row->has_pause) {
+			check_row(row->name, !run_pass());
+			clock_us += 10 * SECOND;
+		}
+		check_row(row->name, run_pass());
+	}
 }
 
 /* Events from the main thread */
@@ -371,6 +473,15 @@ test_unfinished_repair_settles_nothing(void **state)
 	assert_true(sync_superseded_us(x.zone, B) < missed_us);
 }
 
+static void
+test_zone_is_found_only_by_its_own_name(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	assert_ptr_equal(sync_find(x.sync, &sync_zone), x.zone);
+	assert_null(sync_find(x.sync, &sync_host));
+}
+
 int
 main(void)
 {
@@ -389,15 +500,21 @@ main(void)
 	    cmocka_unit_test(test_update_needs_a_transfer_whatever_the_serial),
 	    cmocka_unit_test(test_update_that_nobody_missed_is_no_change),
 	    cmocka_unit_test(test_conflict_is_not_ended_by_an_omitted_pass),
+	    cmocka_unit_test(test_reason_is_shown_again_after_a_reload),
 	    cmocka_unit_test(test_second_edit_survives_after_an_omitted_pass),
 	    cmocka_unit_test(test_zones_take_turns),
 	    cmocka_unit_test(test_transfer_yields_only_if_that_helps),
+	    cmocka_unit_test(test_transfer_yields_when_a_target_is_disabled),
+	    cmocka_unit_test(
+		test_transfer_yields_to_a_routine_pass_only_when_late),
+	    cmocka_unit_test(test_only_limited_requests_cause_a_pause),
 	    cmocka_unit_test(test_new_worker_trusts_no_crashed_one),
 	    cmocka_unit_test(test_idle_timeout_is_no_restart),
 	    cmocka_unit_test(test_disabling_a_target_causes_a_pass),
 	    cmocka_unit_test(test_old_hint_does_not_hide_a_new_miss),
 	    cmocka_unit_test(test_pass_resets_the_missed_updates),
 	    cmocka_unit_test(test_unfinished_repair_settles_nothing),
+	    cmocka_unit_test(test_zone_is_found_only_by_its_own_name),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

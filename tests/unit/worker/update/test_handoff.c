@@ -4,9 +4,11 @@
 
 #include "update_rig.h"
 
-/* Returns a client's update that adds a record. */
+#define TSIG_ROOM 400 /* a little more than a builder leaves free */
+
+/* Returns a client's update that adds a record, nrecords times. */
 static const struct request *
-client_update(void)
+client_update(size_t nrecords)
 {
 	static uint8_t buf[DNS_MSG_MAX];
 	static struct builder b;
@@ -15,7 +17,8 @@ client_update(void)
 	struct rr rr = rr_of(&host, "a1");
 
 	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
-	builder_add(&b, MSG_UPDATE, &rr);
+	while (nrecords-- > 0)
+		builder_add(&b, MSG_UPDATE, &rr);
 	req.len = builder_end(&b, &req.msg);
 	return &req;
 }
@@ -23,9 +26,9 @@ client_update(void)
 /* Makes an update that the targets in applied have, and the others miss.
  * Returns those for which the hint was dropped. */
 static uint32_t
-update(target_set applied)
+add_hints(const struct request *req, target_set applied)
 {
-	struct txn x = {.req = client_update(), .markers = {marker}};
+	struct txn x = {.req = req, .markers = {marker}};
 	struct stamp stored[2] = {stamp_of("a40")};
 	struct rr rr = rr_of(&host, "a1");
 	struct txn_name name;
@@ -34,6 +37,12 @@ update(target_set applied)
 	txn_add_record(&x, &name, MSG_UPDATE, &rr);
 	assert_true(txn_choose_version(&x, SYNC_NOW_MS, 0));
 	return handoff_add(handoff, zone, BOTH & ~applied, &x, 0, tick());
+}
+
+static uint32_t
+update(target_set applied)
+{
+	return add_hints(client_update(1), applied);
 }
 
 /* Returns the number of requests in flight after a run. */
@@ -172,7 +181,7 @@ begin_write(struct update *u, target_set usable)
 	size_t i;
 
 	njobs = 0;
-	updater_submit(updater, u, client_update(), &conf.targets[0].addr,
+	updater_submit(updater, u, client_update(1), &conf.targets[0].addr,
 	    tick() + TIMEOUT_US, NULL);
 	(void)updater_run(updater, usable, usable, tick());
 	for (i = 0; i < njobs; i++) {
@@ -212,6 +221,32 @@ test_hint_that_does_not_fit_is_a_miss(void **state)
 		end_write(0, OUTCOME_APPLIED, targets_only(0));
 	}
 	assert_state(SYNC_UNVERIFIED, count - 1);
+}
+
+static void
+test_long_update_leaves_no_hint(void **state)
+{
+	static const struct row {
+		const char *name;
+		size_t len;
+		bool is_dropped;
+	} rows[] = {
+	    {"fits into a job", 4096, false},
+	    {"too long for a job", 8192, true},
+	    {"too long for a message", DNS_MSG_MAX - TSIG_ROOM, true},
+	};
+	size_t first_len = client_update(1)->len;
+	size_t record_len = client_update(2)->len - first_len;
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		const struct request *req =
+		    client_update(1 + (row->len - first_len) / record_len);
+
+		check_row_int(
+		    row->name, add_hints(req, 1) != 0, row->is_dropped);
+	}
 }
 
 /* Such a write leaves no hint, and the other target has rejected it. */
@@ -269,6 +304,20 @@ test_hint_outlasts_an_outage_during_the_check(void **state)
 	assert_int_equal(run(), 1);
 }
 
+static void
+test_handoff_is_idle_without_synced_zones(void **state)
+{
+	static struct conf plain;
+	struct handoff *idle;
+
+	(void)state;
+	conf_build(&plain, TARGETS, NULL, 0);
+	idle = handoff_new(&(struct handoff_setup){.conf = &plain});
+	assert_non_null(idle);
+	assert_int_equal(handoff_run(idle, BOTH, tick()), MONO_NEVER);
+	handoff_free(idle);
+}
+
 #define TEST(f) cmocka_unit_test_setup_teardown(f, set_up, tear_down)
 
 int
@@ -282,9 +331,11 @@ main(void)
 	    TEST(test_hint_outlasts_a_conflict),
 	    TEST(test_late_hint_ends_in_sync),
 	    TEST(test_hint_that_does_not_fit_is_a_miss),
+	    TEST(test_long_update_leaves_no_hint),
 	    TEST(test_result_of_an_abandoned_attempt_is_a_miss),
 	    TEST(test_restored_target_gets_no_hints),
 	    TEST(test_hint_outlasts_an_outage_during_the_check),
+	    TEST(test_handoff_is_idle_without_synced_zones),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -13,7 +13,7 @@
 enum { A, B, C };
 
 /* What a client's message contains, and for which zone. */
-enum form { ADD, ADD_IF, ONLY_IF, ADD_PLAIN };
+enum form { ADD, ADD_IF, ONLY_IF, ADD_PLAIN, EMPTY };
 
 static struct client {
 	uint8_t buf[DNS_MSG_MAX];
@@ -66,7 +66,7 @@ submit_until(enum form form, uint64_t deadline_us)
 		builder_add(&builder, MSG_PREREQ, &rr);
 		client->req.forms.prereqs = PREREQ_OTHER;
 	}
-	if (form != ONLY_IF)
+	if (form != ONLY_IF && form != EMPTY)
 		builder_add(&builder, MSG_UPDATE, &rr);
 	client->req.len = builder_end(&builder, &client->req.msg);
 	assert_true(addr_parse("192.0.2.1", 53, &conf.targets[A].addr));
@@ -361,6 +361,20 @@ test_unsent_write_is_dropped_if_its_target_goes_down(void **state)
 	assert_int_equal(nreleased, 2);
 }
 
+static void
+test_write_waits_at_max_records(void **state)
+{
+	(void)state;
+	conf.nclients = 2; /* a sole key has no limit */
+	key.max_records = 1;
+	submit(ADD_PLAIN);
+	host.data[1]++;
+	submit(ADD_PLAIN);
+	assert_int_equal(count_jobs(A), 1);
+	answer_update(A, applied);
+	assert_int_equal(count_jobs(A), 1);
+}
+
 /* Half of the rig's eight slots may wait for B. */
 static void
 test_silent_target_does_not_fill_the_slots(void **state)
@@ -643,6 +657,14 @@ test_retry_of_a_decided_update_is_forwarded(void **state)
 }
 
 static void
+test_update_without_names_is_no_retry(void **state)
+{
+	(void)state;
+	submit(EMPTY);
+	assert_int_equal(submit(EMPTY)->state, UPDATE_READING);
+}
+
+static void
 test_retry_does_not_expire_before_its_original(void **state)
 {
 	struct update *original = submit(ADD);
@@ -671,6 +693,7 @@ main(void)
 	    TEST(test_write_continues_after_the_response),
 	    TEST(test_superseded_write_confirms_nothing),
 	    TEST(test_unsent_write_is_dropped_if_its_target_goes_down),
+	    TEST(test_write_waits_at_max_records),
 	    TEST(test_silent_target_does_not_fill_the_slots),
 	    TEST(test_results_that_need_a_pass),
 	    TEST(test_late_refusal_is_reported_at_once),
@@ -682,6 +705,7 @@ main(void)
 	    TEST(test_remembered_version_needs_a_missing_target),
 	    TEST(test_version_is_remembered_after_a_retry),
 	    TEST(test_retry_of_a_decided_update_is_forwarded),
+	    TEST(test_update_without_names_is_no_retry),
 	    TEST(test_retry_does_not_expire_before_its_original),
 	    TEST(test_first_read_outlasts_the_deadline),
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
