@@ -229,15 +229,14 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 /* Returns whether this pass has found all targets in sync, without a
  * warning. */
 static bool
-has_nothing_to_report(const struct sync_zone *zone, const struct pass *pass)
+has_nothing_to_report(const struct sync_zone *zone)
 {
 	size_t t;
 
 	TARGETS_FOREACH (t, zone->targets) {
 		const struct sync_status *status = &zone->status[t];
 
-		if (status->pass_us != pass->start_us ||
-		    status->state != SYNC_IN_SYNC ||
+		if (status->state != SYNC_IN_SYNC ||
 		    status->reason[0] != '\0' || status->warning[0] != '\0')
 			return false;
 	}
@@ -261,7 +260,7 @@ store_results(struct sync_zone *zone, const struct pass *pass)
 		return;
 	zone->cached->converged_us = pass->start_us;
 	/* A digest lets omit_pass() declare all targets in sync. */
-	if (has_nothing_to_report(zone, pass)) {
+	if (has_nothing_to_report(zone)) {
 		zone->cached->compared_us = pass->start_us;
 		zone->cached->digest = digest_copies(zone, pass->markers);
 	}
@@ -373,7 +372,7 @@ next_zone(struct sync *sync, struct schedule_next *first)
 	struct sync_zone *zone, *found = NULL;
 
 	/* A read-only user's request waits for the pause from run_pass(). */
-	if (sync->limited_us > sync->served_us && now_us >= sync->serve_us)
+	if (now_us >= sync->serve_us)
 		sync->served_us = sync->limited_us;
 	else if (sync->limited_us > sync->served_us)
 		later_us = sync->serve_us;
