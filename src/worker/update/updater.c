@@ -542,8 +542,9 @@ submit_requests(struct updater *updater, struct update *update)
 	target_set ready = find_at(update, PROGRESS_TO_SEND), blocked;
 	size_t t;
 
-	if (targets_is_empty(ready) || !is_first(update, &blocked))
+	if (targets_is_empty(ready))
 		return;
+	(void)is_first(update, &blocked);
 	/* Do not hold the slot and the names for a target that is down. */
 	if (update->state != UPDATE_READING)
 		drop_unsent(update, targets_without(ready, updater->usable));
