@@ -80,7 +80,7 @@ programs=$(printf '%s\n' 'include Makefile' 'print: ; @echo $(check_PROGRAMS)' |
 [ "$arch" != s390x ] ||
     programs=$(echo "$programs" | grep -v -e /sim -e /test_work)
 # shellcheck disable=SC2086
-make -j"$jobs" --no-print-directory check LOG_COMPILER="$run" \
+make -j"$jobs" --no-print-directory check LOG_FLAGS="$run" \
     TESTS="$(echo $programs)" check_PROGRAMS="$(echo $programs)"
 [ "$arch" != s390x ] || exit 0
 

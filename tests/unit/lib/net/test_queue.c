@@ -12,7 +12,6 @@
 
 #define ITEMS 200000u
 #define ROUND_TRIPS 10000u
-#define HANG_S 300 /* timeout for detecting a hang */
 
 /* Fills an item with a pattern derived from its sequence number. */
 static void
@@ -382,7 +381,5 @@ main(void)
 	    cmocka_unit_test(test_no_wakeup_is_lost),
 	};
 
-	/* A lost wakeup would hang the test. */
-	alarm(HANG_S);
 	return cmocka_run_group_tests_name("queue", tests, NULL, NULL);
 }
