@@ -15,6 +15,7 @@
 #include "muxctl/setup_text.h"
 
 #define KEA_USER "_kea" /* of Debian's packages */
+#define KEA_USER_ALPINE "kea"
 
 /* Returns why Kea's configuration cannot name this path, or NULL if it can. */
 static const char *
@@ -118,7 +119,8 @@ is_readable_by(const struct stat *st, const struct passwd *user)
 	return st->st_gid == user->pw_gid && (st->st_mode & S_IRGRP) != 0;
 }
 
-/* These are only warnings, because Kea may run as another user. */
+/* These are only warnings, because Kea may run as another user. If kea is NULL,
+ * Kea is assumed to run as root, as on FreeBSD. */
 static void
 warn_of_permissions(const char *path, const struct passwd *kea)
 {
@@ -131,7 +133,7 @@ warn_of_permissions(const char *path, const struct passwd *kea)
 		    "ddns-muxctl: warning: %s is world-readable; give it Kea's "
 		    "group, and mode 640\n",
 		    path);
-	else if (kea == NULL || !is_readable_by(&st, kea))
+	else if (kea != NULL && !is_readable_by(&st, kea))
 		fprintf(stderr,
 		    "ddns-muxctl: warning: Kea may be unable to read %s; "
 		    "unless "
@@ -159,6 +161,7 @@ secret_file_provide(const char *path, const char *secret)
 		(void)ctl_client_fail(path, strerror(error));
 		return false;
 	}
-	warn_of_permissions(path, kea);
+	warn_of_permissions(
+	    path, kea != NULL ? kea : getpwnam(KEA_USER_ALPINE));
 	return true;
 }

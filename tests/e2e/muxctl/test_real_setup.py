@@ -213,10 +213,20 @@ def test_export_warns_of_the_mode_of_a_secret_file(kea, change, warning):
 
 
 def test_secret_file_is_private_without_the_user_of_kea(empty_site):
+    """FreeBSD's port runs Kea as root."""
     kea = empty_site.kea
     kea.run(f"sed -i /^_kea:/d /etc/passwd; {INIT} a=192.0.2.1")
-    assert "unable to read" in kea.run(f"umask 0; {EXPORT}{D2_SECRET}")
+    assert not kea.run(f"umask 0; {EXPORT}{D2_SECRET} >/dev/null")
     assert " 600 root:root " in file_state(kea, D2_SECRET)
+
+
+def test_export_warns_if_the_user_of_kea_has_another_name(empty_site):
+    kea = empty_site.kea
+    export = f"{EXPORT}{D2_SECRET} >/dev/null"
+    kea.run(f"sed -i s/^_kea:/kea:/ /etc/passwd /etc/group; {INIT} a=192.0.2.1")
+    assert "unable to read" in kea.run(export)
+    kea.run(f"chgrp kea {D2_SECRET} && chmod 640 {D2_SECRET}")
+    assert not kea.run(export)
 
 
 @pytest.mark.parametrize("create", [
