@@ -73,9 +73,9 @@ def measure(kind, names, rounds, binaries):
         one, two = (loaded(kind, directory / key.name, key, names)
                     for key in KEYS)
         with one, two:
-            file = mux.write_secret(directory / "ddns-mux.conf",
-                                    mux.config_text(
-                [one.as_target("t0"), two.as_target("t1")]))
+            file = mux.write_secret(
+                directory / "ddns-mux.conf",
+                mux.config_text([one.as_target("t0"), two.as_target("t1")]))
             found = [(plain(count, (one, two)), plain(kdig, (one, two)),
                       *(compare(binary, file) for binary in binaries))
                      for _ in range(rounds)]

@@ -11,7 +11,7 @@ from programs import CLIENT_KEY, LOAD_CPUS, Sink, derived_key, load, pin
 from real import cpu_s
 
 WARM_UP_MS = 200
-LOG_LINES = 3 # log lines to show when a trial fails
+LOG_LINES = 3  # log lines to show when a trial fails
 
 
 @dataclasses.dataclass

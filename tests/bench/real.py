@@ -11,7 +11,7 @@ import sys
 sys.path.insert(0, str(pathlib.Path(__file__).parents[1] / "e2e/harness"))
 
 import mux  # noqa: E402
-import servers  # noqa: E402
+import servers  # noqa: E402, F401
 from servers import KINDS  # noqa: E402
 
 

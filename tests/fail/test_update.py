@@ -136,7 +136,7 @@ def every_call(rig, thread):
                     rig.recover()
                 except BaseException as cause:
                     raise AssertionError(f"{call}\n{cause!r}\n"
-                        + rig.mux.log.tail(20)) from cause
+                                         + rig.mux.log.tail(20)) from cause
     return reached
 
 

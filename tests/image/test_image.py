@@ -131,12 +131,14 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
 
 def test_init_works_in_the_image():
     image = dict(containerfile.stages()["ddns-mux"])
-    done = subprocess.run(["unshare", "--mount", "sh", "-ec", f"""
+    script = f"""
         mkdir -p etc/ddns-mux
         mount -t tmpfs -o mode=755 none etc/ddns-mux
         mount --rbind /dev dev
         chroot . /usr/local/sbin/ddns-muxctl init --zone example.org a=192.0.2.1
-        chroot --userspec={image["USER"]} . /usr/local/sbin/ddns-mux -n"""],
+        chroot --userspec={image["USER"]} . /usr/local/sbin/ddns-mux -n"""
+    done = subprocess.run(
+        ["unshare", "--mount", "sh", "-ec", script],
         cwd=containerfile.ROOTS / "ddns-mux", stdout=subprocess.PIPE, text=True,
         check=True)
     assert all(f":{port}" in done.stdout for port in image["EXPOSE"].split())

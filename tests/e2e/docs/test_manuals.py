@@ -221,7 +221,8 @@ FIRST = re.compile(
     r"(?P<type>(?:One of|The word) .*?|true or false|[A-Z][a-z]+)"
     r"(?P<number>, or a number of (?:targets|records))?"
     r"(?:(?:,| from) (?P<min>\d+) to (?P<max>\d+))?(?:, at most (?P<most>\d+))?"
-    r"(?:(?:, default|; the default is) (?P<default>.+)|, (?P<required>required)"
+    r"(?:(?:, default|; the default is) (?P<default>.+)"
+    r"|, (?P<required>required)"
     r"|; this or \w+ is required)")
 TYPES = {"String": "a string", "Strings": "a string or a list of strings",
          "Group": "a group", "Groups": "a group or a list of groups",

@@ -339,7 +339,7 @@ def test_new_server_is_filled(empty_site):
 def test_drifted_servers_are_merged(empty_site):
     site = empty_site
     lived_in.populate(site, "bind", DRIFTED)
-    # BIND has types for each zone, and ddns-mux for each key, as the guide says.
+    # BIND has types per zone, and ddns-mux per key, as the guide says.
     with comparing_rights_of_kea(site, {"PTR"}), adopting(site) as adoption:
         adoption.switch("3.2")
         adoption.repeat_for_ns2("3.2")

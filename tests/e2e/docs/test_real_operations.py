@@ -7,9 +7,9 @@ import pytest
 
 import guide
 from guide_site import (D2_CONF, D2_SECRET, EMPTY_ZONE, MUX_CONF, ZONES,
-                        Leases, bypass, compare, follows, holds, one_more_target,
-                        one_site, quick_start, set_up, steps_to_add,
-                        with_settings)
+                        Leases, bypass, compare, follows, holds,
+                        one_more_target, one_site, quick_start, set_up,
+                        steps_to_add, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT

@@ -521,7 +521,7 @@ class FakeTarget:
     def report(self):
         lines = self.errors + [
             f"{r.at:.3f} {r.transport} {r.peer[1]} {r.problem or 'OK'} "
-                 f"{r.data[:80].hex()}" for r in self.received[-40:]]
+            f"{r.data[:80].hex()}" for r in self.received[-40:]]
         return "\n".join(lines)
 
 

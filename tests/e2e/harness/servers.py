@@ -479,26 +479,26 @@ class Bind(DnsServer):
     DATA = ("*.zone*",)
     TEMPLATE = """\
 options {{
-	directory "{dir}";
-	listen-on port {port} {{ {host}; }};
-	listen-on-v6 {{ none; }};
-	pid-file none;
-	session-keyfile none;
-	recursion no;
-	notify no;
-	dnssec-validation no;
-	empty-zones-enable no;
-	allow-query {{ any; }};
-	allow-transfer {{ {host}; }};
+    directory "{dir}";
+    listen-on port {port} {{ {host}; }};
+    listen-on-v6 {{ none; }};
+    pid-file none;
+    session-keyfile none;
+    recursion no;
+    notify no;
+    dnssec-validation no;
+    empty-zones-enable no;
+    allow-query {{ any; }};
+    allow-transfer {{ {host}; }};
 }};
 controls {{ }};
 """
     KEY = 'key "{name}" {{ algorithm {algorithm}; secret "{secret}"; }};\n'
     ZONE = """\
 zone "{zone}" {{
-	type primary;
-	file "{zone}zone";
-	allow-update {{ {keys} }};
+    type primary;
+    file "{zone}zone";
+    allow-update {{ {keys} }};
 }};
 """
 

@@ -20,8 +20,8 @@ def change():
 
 
 def disagreement(report, results):
-    """Returns how "status --json" contradicts the results, or None. results maps
-    (key, zone), both absolute, to whether the update was confirmed."""
+    """Returns how "status --json" contradicts the results, or None. results
+    maps (key, zone), both absolute, to whether the update was confirmed."""
     failed = {pair for pair, is_confirmed in results.items()
               if not is_confirmed}
     if failed == set(results):

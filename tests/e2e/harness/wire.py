@@ -42,7 +42,7 @@ def name(text):
     if isinstance(text, bytes):
         return text
     labels = [part.encode("latin-1") for part in text.split(".") if part]
-    return b"".join(bytes([len(l)]) + l for l in labels) + b"\0"
+    return b"".join(bytes([len(label)]) + label for label in labels) + b"\0"
 
 
 def long_name(octets, tail):
@@ -205,10 +205,13 @@ def sign(data, key=GOLDEN_KEY, *, time=None, fudge=300, prior=None, since=None,
     digest = mac(digest) if mac else digest
     rdata = b"".join([
         name(key.wire_algorithm) if algorithm is None else algorithm,
-        time.to_bytes(6, "big"), struct.pack(">HH", fudge,
-            len(digest) if mac_size is None else mac_size), digest, original,
+        time.to_bytes(6, "big"),
+        struct.pack(">HH", fudge,
+                    len(digest) if mac_size is None else mac_size),
+        digest, original,
         struct.pack(">HH", error,
-            len(other) if other_len is None else other_len), other])
+                    len(other) if other_len is None else other_len),
+        other])
     record = rr(owner or name(key.name.lower()), TSIG, rclass, ttl, rdata,
                 len(rdata) + rdlength)
     return patch(data, 10, struct.pack(">H", arcount + 1)) + record

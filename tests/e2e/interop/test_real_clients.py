@@ -22,7 +22,7 @@ import pytest
 import guide
 import needs
 from hosts import DhcpClient
-from mux import CTL, ROOT, run, write_secret
+from mux import CTL, run, write_secret
 from muxctl.test_real_compare import SERVERS
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Dnsdist,

@@ -181,7 +181,8 @@ def test_owner_of_a_taken_name_is_named(rig):
     assert look_up(daemon, "lists", 1).endswith("by a static MX record.\n")
     assert "by ISC dhcpd, so Kea finds it taken" in look_up(daemon, "older", 0)
     for count, (name, owner) in enumerate(
-            [("lists", "a static MX record"), ("older", "a lease of ISC dhcpd")]):
+            [("lists", "a static MX record"),
+             ("older", "a lease of ISC dhcpd")]):
         daemon.update(*renew(name, "b", "192.0.2.101"), rcode="NXRRSET")
         eventually(lambda: len(problems(daemon)), count + 1)
         for operand in name, "192.0.2.101":

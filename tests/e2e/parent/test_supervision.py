@@ -266,4 +266,3 @@ def test_journal_lines_begin_with_the_priority(targets, tmp_path):
         process.terminate()
         assert process.wait(TIMEOUT_S) == 0
     assert log.read_text().startswith("<5>parent: notice: ")
-

@@ -167,7 +167,7 @@ def with_lua_policy(server, stack, condition):
 def with_dnsproxy(server, stack):
     other = stack.enter_context(
         PowerDNS(server.dir / "other", [random_key("other.")], [FORWARD]))
-    server.TEMPLATE = server.TEMPLATE.replace("template:", f"""\
+    server.TEMPLATE = server.TEMPLATE.replace("template:", """\
 mod-dnsproxy:
   - id: other
     remote: other

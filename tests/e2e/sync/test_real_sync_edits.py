@@ -159,7 +159,7 @@ def test_edit_of_more_types_than_a_stamp_lists_is_replicated(rig):
     daemon, source, _ = rig.quick_start("knot", "bind")
     for value in "00", "01":
         rig.edit(source, *(rf"add www 60 TYPE{65280 + n} \# 1 {value}"
-                            for n in range(12)))
+                           for n in range(12)))
         rig.verify(daemon)
 
 

@@ -15,7 +15,7 @@ import replication
 from client import TIMEOUT_S
 from servers import FORWARD, REVERSE4
 from shim import fixture_library, fixture_shim
-from sync_rig import (CLASSES, DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim,
+from sync_rig import (DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim,
                       data, delete_metadata, eventually, fixture_rig, leases,
                       marker, release, renew, serial, stamps)
 

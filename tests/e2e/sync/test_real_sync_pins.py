@@ -143,7 +143,7 @@ def test_old_lease_in_a_dump_without_a_marker_needs_sync(rig):
 
 def test_pin_ends_when_the_other_servers_are_removed(rig):
     daemon, source = rig.quick_start("pdns")
-    new = join(rig, daemon, "bind")
+    join(rig, daemon, "bind")
     rig.servers.remove(source)
     del daemon.settings["sync_edits_from"]
     daemon.reload()

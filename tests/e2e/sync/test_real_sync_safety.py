@@ -6,7 +6,7 @@ import pytest
 
 from servers import FORWARD, DnsServer, random_key
 from sync_rig import (CHILD, DAY_S, KINDS, STATIC, claim, data, eventually,
-                      fixture_rig, lookup, marker, release, serial, stamp,
+                      fixture_rig, lookup, marker, release, serial,
                       stamp_owner, values, version)
 
 assert fixture_rig

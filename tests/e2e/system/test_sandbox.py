@@ -257,7 +257,7 @@ class Secrets:
 def include_keys(daemon):
     """Moves the client keys into an included file."""
     text = daemon.file.read_text()
-    line = next(l for l in text.splitlines() if "incoming_tsig" in l)
+    line = next(line for line in text.splitlines() if "incoming_tsig" in line)
     mux.write_secret(daemon.directory / "keys.inc", line + "\n")
     mux.write_secret(daemon.file,
                      text.replace(line, '@include "keys.inc"'))

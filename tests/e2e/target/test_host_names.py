@@ -14,7 +14,6 @@ from namespace import free_port
 from servers import random_key
 
 
-
 @pytest.fixture(name="names")
 def fixture_names(tmp_path):
     return Names(tmp_path)

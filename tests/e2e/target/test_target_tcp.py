@@ -25,6 +25,7 @@ from wire import NOTAUTH, REFUSED, rr, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 
+
 @pytest.fixture(name="env")
 def fixture_env(stack):
     """A new daemon for each test, because connections persist."""

@@ -144,8 +144,9 @@ class Observer:
             keys=[CLIENT_KEY.config(names=NAMES, types=list(types))],
             sync_zones=[FORWARD] if zones == "synced" else [])
         self.records = contents(self.server)
-        self.stamps = {(wire.name(f"{stamp_owner(owner)}.{FORWARD}"), wire.CNAME)
-                       for owner in (OWN, f"x.{STATIC}")}
+        self.stamps = {
+            (wire.name(f"{stamp_owner(owner)}.{FORWARD}"), wire.CNAME)
+            for owner in (OWN, f"x.{STATIC}")}
 
     def logged(self, start):
         return {(wire.name(line["name"]), type_number(line["type"]))
@@ -167,7 +168,7 @@ class Observer:
         return rcode
 
     def attack(self, rtype):
-        """The valid record is there for prerequisites and deletions to match."""
+        """Adds a valid record, for prerequisites and deletions to match."""
         deletion = rr(OWN, rtype, ANY, 0)
         self.send([rr(OWN, rtype, rdata=sample(rtype))])
         for rdata in variants(rtype):
