@@ -39,6 +39,7 @@ unit	python3-dnspython	py:dns
 lint	clang-format-14?	clang-format-14
 lint	shellcheck	shellcheck
 lint	mandoc	mandoc
+lint	flake8	flake8
 
 python	python3-dnspython	py:dns
 python	python3-pytest	py:pytest

@@ -1,6 +1,6 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Checks formatting, headers, manuals, shell scripts, and size limits.
+# Checks formatting, headers, manuals, shell scripts, Python, and size limits.
 #	sh style.sh SRCDIR
 set -eu
 cd "$1"
@@ -54,6 +54,8 @@ for f in conf/openbsd/pkg/*.rc conf/freebsd/files/*.in; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC2034,SC2154 "$f" >&2 ||
 	    error "$f: not POSIX sh"
 done
+
+flake8 tests >&2 || error "flake8 has found errors"
 
 # These scripts may run as root. Without -I, Python takes modules from the
 # current directory and from PYTHONPATH.
