@@ -1,7 +1,8 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
 # Enforces the dependency rules: includes between directories, no call cycles
-# between files, and the libc functions that pure code may use.
+# between files, and the libc functions that pure code may use.  Also checks
+# that git ignores what is built.
 #	sh layers.sh SRCDIR [BUILDDIR]
 set -eu
 src=$1/src
@@ -132,4 +133,15 @@ printf '%s\n' "$symbols" | grep -qx 'needs hmac_is_equal lib/dns/tsig' ||
     error "lib/dns/tsig.c does not call hmac_is_equal"
 ! printf '%s\n' "$symbols" | grep -qx 'needs memcmp lib/dns/tsig' ||
     error "lib/dns/tsig.c calls memcmp"
+
+# A build in the source tree must leave "git status" clean.
+if git -C "$1" ls-files --error-unmatch .gitignore >/dev/null 2>&1; then
+	built=$(printf '%s\n' 'include Makefile' 'print: ; @echo $(PROGRAMS) \
+	    $(check_PROGRAMS) $(EXTRA_PROGRAMS) $(CLEANFILES)' |
+	    make -s --no-print-directory -C "$build" -f - print)
+	# shellcheck disable=SC2086
+	found=$(git -C "$1" check-ignore -nv $built | sed -n 's/^:://p')
+	[ -z "$found" ] || error "missing from .gitignore:
+$found"
+fi
 exit $failed
