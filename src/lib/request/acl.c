@@ -78,8 +78,8 @@ acl_allows_type(
 	/*
 	 * At the apex, ANY needs the default types. Suppose that Kea's key,
 	 * which lists ANY for leases, is used there: it would delete the zone's
-	 * MX and TXT records. Test:
-	 * test_key_of_init_cannot_add_other_types_or_empty_the_apex.
+	 * MX and TXT records.
+	 * Test: test_key_of_init_cannot_add_other_types_or_empty_the_apex.
 	 */
 	if (type == TYPE_ANY && name_eq(owner, &req->msg.zone) &&
 	    !has_type(set->types, set->count, CONF_TYPES_DEFAULT))

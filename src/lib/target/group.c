@@ -130,7 +130,8 @@ is_independent(const struct group *group, const struct request *write)
 		 * Keep related names apart, including those below a delegation
 		 * or DNAME. Suppose that two writes claim one name. All
 		 * prerequisites are tested first (RFC 2136 3.2), so both would
-		 * succeed. Test: test_members_are_independent, "same name".
+		 * succeed.
+		 * Test: test_members_are_independent, "same name".
 		 * Test: test_members_are_independent, "below".
 		 */
 		if (is_related(group, &rr.owner))

@@ -117,9 +117,11 @@ begin_update(struct repair *repair)
 	/*
 	 * Require the marker that was transferred. Suppose that the target is
 	 * restored meanwhile. Its old records would get versions that they do
-	 * not have. Test: test_repair_of_a_name. No guard can match a malformed
-	 * marker. A pass fails such a target, but "ddns-muxctl sync" must be
-	 * able to repair it. Test: test_wrong_marker_is_replaced.
+	 * not have.
+	 * Test: test_repair_of_a_name. No guard can match a malformed marker. A
+	 * pass fails such a target, but "ddns-muxctl sync" must be able to
+	 * repair it.
+	 * Test: test_wrong_marker_is_replaced.
 	 */
 	if (repair->kind != REPAIR_PLAIN &&
 	    !targets_contain(repair->diff->bad_markers, repair->target))
@@ -258,8 +260,8 @@ report_changes(const struct repair *repair, const struct diff_record *first,
 
 	/*
 	 * Also report a write without a response. Suppose that it was applied:
-	 * no later pass could log the records that it has removed. Test:
-	 * test_repair_of_a_name, "no response".
+	 * no later pass could log the records that it has removed.
+	 * Test: test_repair_of_a_name, "no response".
 	 */
 	if (!is_certain && rcode != SESSION_FAILED)
 		return;
@@ -574,8 +576,8 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 	for (i = 0; i < count; i++)
 		/*
 		 * Guard each name. Suppose that a client updates it after the
-		 * transfer: the repair would put the older records back. Test:
-		 * test_repair_of_a_name.
+		 * transfer: the repair would put the older records back.
+		 * Test: test_repair_of_a_name.
 		 */
 		add_stamp(
 		    repair, builder, MSG_PREREQ, names[i], &names[i]->guard);
@@ -698,7 +700,8 @@ repair_purge_batch(struct repair *repair)
 	/*
 	 * Guard each stamp, and leave a failed batch to the next pass. Suppose
 	 * that a client updates the name after the transfer: that update would
-	 * lose its version. Test: test_purge_is_guarded.
+	 * lose its version.
+	 * Test: test_purge_is_guarded.
 	 */
 	for (i = 0; i < count; i++)
 		metadata_add_stamp(builder, MSG_PREREQ, repair->diff->zone,

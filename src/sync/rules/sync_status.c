@@ -19,8 +19,8 @@ sync_status_state(const struct sync_status *status)
 		return SYNC_UNVERIFIED; /* shared memory is not trusted */
 	/*
 	 * A result holds only if its pass began after the last miss. Suppose
-	 * that B misses an update between the transfer and the result. Test:
-	 * test_miss_withdraws_the_result.
+	 * that B misses an update between the transfer and the result.
+	 * Test: test_miss_withdraws_the_result.
 	 */
 	if (is_withdrawn && (state == SYNC_IN_SYNC || state == SYNC_CONFLICT))
 		return SYNC_UNVERIFIED;

@@ -132,8 +132,8 @@ add_commands(const struct publish *publish, target_set sources,
 		add_command(publish, t, owner, &commands);
 	/*
 	 * Print all or none. Suppose that a command is cut off before its
-	 * --name: it would replace the whole zone. Test:
-	 * test_command_for_a_conflict_is_safe_to_paste.
+	 * --name: it would replace the whole zone.
+	 * Test: test_command_for_a_conflict_is_safe_to_paste.
 	 */
 	sbuf_add(text, commands.truncated ? "; see \"ddns-muxctl compare\""
 					  : commands.text);

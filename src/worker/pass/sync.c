@@ -109,8 +109,8 @@ take_polls(struct sync_zone *zone)
 	TARGETS_FOREACH (t, zone->polled) {
 		/*
 		 * Ignore a poll from before the last pass. Suppose that it read
-		 * 5, and the pass 6: that would look like a restore. Test:
-		 * test_late_poll_is_no_restore.
+		 * 5, and the pass 6: that would look like a restore.
+		 * Test: test_late_poll_is_no_restore.
 		 */
 		if (zone->polls[t].start_us > zone->serials_us)
 			note_serial(zone, t, zone->polls[t].serial);
@@ -219,8 +219,8 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 		/*
 		 * An unchanged target was not restored (rule 6). Suppose that
 		 * each reload interrupted the source: a second edit that
-		 * deletes the stamp of the first would be undone. Test:
-		 * test_second_edit_survives_after_an_omitted_pass.
+		 * deletes the stamp of the first would be undone.
+		 * Test: test_second_edit_survives_after_an_omitted_pass.
 		 */
 		zone->memory.uninterrupted_us[t] = start_us;
 	}
@@ -253,8 +253,8 @@ store_results(struct sync_zone *zone, const struct pass *pass)
 	/*
 	 * Converge only when all repairs are verified. Suppose that B still
 	 * lacks an update. The update path would ignore the version that it
-	 * remembers, and B alone could give the name away. Test:
-	 * test_unfinished_repair_settles_nothing.
+	 * remembers, and B alone could give the name away.
+	 * Test: test_unfinished_repair_settles_nothing.
 	 */
 	if (!pass->is_complete || pass->result.needs_retry)
 		return;
@@ -585,8 +585,8 @@ sync_set_targets(
 	/*
 	 * Update the status by a pass, but interrupt no other target. Suppose
 	 * that the source counted as reconnected: a second edit would be
-	 * mistaken for a restore, and be undone. Test:
-	 * test_disabling_a_target_causes_a_pass.
+	 * mistaken for a restore, and be undone.
+	 * Test: test_disabling_a_target_causes_a_pass.
 	 */
 	if (enabled != was_enabled)
 		sync->enabled_us = mono_us();
@@ -785,8 +785,8 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 	status->repaired++;
 	/*
 	 * Never go below zero. Suppose that a pass resets the count just now: a
-	 * plain decrement would wrap around. Test:
-	 * test_pass_resets_the_missed_updates.
+	 * plain decrement would wrap around.
+	 * Test: test_pass_resets_the_missed_updates.
 	 */
 	if (missed > 0)
 		(void)atomic_compare_exchange_strong(

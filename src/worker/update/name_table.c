@@ -119,8 +119,8 @@ name_table_find_original(const struct update *update)
 		return NULL;
 	/*
 	 * Require the same host. Suppose that two hosts with one key create the
-	 * same name: both would learn that they own it. Test:
-	 * test_same_update_of_another_sender_gets_its_own_result.
+	 * same name: both would learn that they own it.
+	 * Test: test_same_update_of_another_sender_gets_its_own_result.
 	 */
 	if (!addr_same_host(update->from, original->from))
 		return NULL;

@@ -199,8 +199,8 @@ remember_versions(struct updater *updater, const struct update *update)
 	/*
 	 * Skip a coalesced retry, which has read nothing. Suppose that its
 	 * empty stamps replace the original's, and the only holder fails.
-	 * Another target would give the name to a second client. Test:
-	 * test_version_is_remembered_after_a_retry.
+	 * Another target would give the name to a second client.
+	 * Test: test_version_is_remembered_after_a_retry.
 	 */
 	if (update->zone == NULL || update->is_coalesced)
 		return;
@@ -494,8 +494,8 @@ is_first(const struct update *update, target_set *blocked)
 			/*
 			 * Keep the order at each target. Suppose that a
 			 * deletion overtakes an addition on its way to B: B
-			 * would keep the record. Test:
-			 * test_slow_target_gets_a_name_in_order.
+			 * would keep the record.
+			 * Test: test_slow_target_gets_a_name_in_order.
 			 */
 			*blocked |= find_unfinished(entry->update);
 		}
@@ -550,8 +550,8 @@ submit_requests(struct updater *updater, struct update *update)
 		drop_unsent(update, targets_without(ready, updater->usable));
 	/*
 	 * Let our write finish first. Suppose that a read overtakes it: it
-	 * would return stamps that are about to change. Test:
-	 * test_read_waits_for_the_write_in_flight.
+	 * would return stamps that are about to change.
+	 * Test: test_read_waits_for_the_write_in_flight.
 	 */
 	blocked |= update->writing;
 	TARGETS_FOREACH (t, targets_without(ready & updater->usable, blocked)) {
@@ -615,8 +615,8 @@ updater_result(
 /*
  * Returns the targets that have responded to all queries of an update's read,
  * with or without its dry run. Suppose that B has the newest version, but its
- * dry run hangs. Without B, the update would build on outdated records. Test:
- * test_slow_dry_run_does_not_hide_a_version.
+ * dry run hangs. Without B, the update would build on outdated records.
+ * Test: test_slow_dry_run_does_not_hide_a_version.
  */
 static target_set
 find_read(const struct update *update)
@@ -646,8 +646,8 @@ has_read_enough(const struct updater *updater, const struct update *update)
 	/*
 	 * Wait for a target that has our write. Suppose that only A applied it,
 	 * because another mux wrote to B first. Having read only B, we would
-	 * write again, and erase that mux's record. Test:
-	 * test_applied_write_is_not_repeated_on_a_faster_target.
+	 * write again, and erase that mux's record.
+	 * Test: test_applied_write_is_not_repeated_on_a_faster_target.
 	 */
 	if (!targets_is_empty(update->applied) &&
 	    !targets_overlap(read, update->applied))
@@ -684,8 +684,8 @@ read_due_us(const struct updater *updater, struct update *update)
 	/*
 	 * The first read gets its whole grace period. Suppose that it begins
 	 * near the deadline, and the only holder responds last. The update
-	 * would build on outdated records. Test:
-	 * test_first_read_outlasts_the_deadline.
+	 * would build on outdated records.
+	 * Test: test_first_read_outlasts_the_deadline.
 	 */
 	if (update->txn.attempts == 0)
 		return update->grace_end_us;
