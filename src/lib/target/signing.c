@@ -35,6 +35,8 @@ add_key(struct signing *signing, struct rd reader)
 	size_t len = reader.end - reader.pos;
 	const uint8_t *rdata = rd_bytes(&reader, len);
 
+	if (rdata == NULL)
+		return;
 	if (signing->nkeys == SIGNING_KEYS_MAX)
 		signing->has_overflowed = true;
 	else if (len > DNSKEY_ALGORITHM_OFFSET)
