@@ -32,6 +32,8 @@ jobs=$(nproc 2>/dev/null || echo 2)
 # Simulator runs per "make check"; the sim step runs many more.
 SIM_RUNS=20
 export SIM_RUNS
+# For test programs that are not started by "make check".
+limited='sh tests/timeout.sh 900'
 
 # The steps run one at a time, in this order.
 core_steps='build unit demo e2e-core'
@@ -221,7 +223,7 @@ step_asan_clang()
 step_sim()
 {
 	asan_build gcc build-asan && run_make build-asan -s tests/sim/sim &&
-	    build-asan/tests/sim/sim $((SIM_RUNS + 1)) 40
+	    $limited build-asan/tests/sim/sim $((SIM_RUNS + 1)) 40
 }
 
 # Many more runs, then combinations of faults that are rare.
@@ -234,7 +236,7 @@ step_sim_long()
 		printf -- '-r %s 1000\n' 1 1001 2001
 		printf -- '-f %s 1 100\n' x Px RW Wku Ezu E a s n \
 		    F Mku EiP EiM EiA EiS Giu Dku qxz
-	} | xargs -P "$jobs" -L 1 build-gcc/tests/sim/sim
+	} | xargs -P "$jobs" -L 1 $limited build-gcc/tests/sim/sim
 }
 
 # Each script is one case.
@@ -425,8 +427,10 @@ step_valgrind()
 	    make -C build-valgrind -j"$jobs" --no-print-directory \
 		$(printf 'tests/unit/%s ' $memchecked_units) tests/sim/sim &&
 	    printf '%s\n' $memchecked_units | xargs -P "$jobs" -I '{}' \
-		$memcheck --error-exitcode=1 'build-valgrind/tests/unit/{}' &&
-	    $memcheck --error-exitcode=1 build-valgrind/tests/sim/sim 1 4 &&
+		$limited $memcheck --error-exitcode=1 \
+		'build-valgrind/tests/unit/{}' &&
+	    $limited $memcheck --error-exitcode=1 \
+		build-valgrind/tests/sim/sim 1 4 &&
 	    marked build-check 'valgrind or sync_sample' &&
 	    ! grep . "$report".*
 }
@@ -505,7 +509,7 @@ coverage()
 	mkdir -p "$logs/coverage"
 	gcovr --filter src/ --exclude-branches-by-pattern '\s*assert\(.*' \
 	    --html-details "$logs/coverage/index.html" --print-summary \
-	    build-cov/src
+	    build-cov
 	info "each file and line: build-check/coverage/index.html"
 }
 

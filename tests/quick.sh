@@ -19,17 +19,7 @@ cd build
 [ -f Makefile ] || ../configure -q --enable-werror --sysconfdir=/etc \
     --localstatedir=/var --runstatedir=/run
 make -s -j"$jobs" --no-print-directory
-make -s -j"$jobs" --no-print-directory check TESTS= >/dev/null
-
-# Run the tests in parallel, and show output only on failure. Exit status 77
-# means that the fuzz seeds were skipped, which make has reported.
-printf '%s\n' 'include Makefile' 'print: ; @echo $(TESTS)' |
-    make -s -f - print | tr ' ' '\n' |
-    xargs -L 1 -P "$jobs" sh -c '"$@" >"$1.quick" 2>&1 || [ $? -eq 77 ] || {
-	cat "$1.quick"
-	echo "FAILED: $*"
-	exit 1
-    }' sh
+make -s -j"$jobs" --no-print-directory check VERBOSE=1
 
 [ $# -gt 0 ] || exit 0
 cache=$top/build/pycache

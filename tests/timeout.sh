@@ -10,6 +10,6 @@ trap 'kill $!' HUP INT TERM
 wait $!
 status=$?
 case $status in
-124 | 137) echo "killed; the time limit is $1 s (TEST_TIMEOUT_S)" ;;
+124 | 137) echo "killed; the time limit is $1 s" ;;
 esac
 exit $status
