@@ -26,7 +26,7 @@ static struct {
 	bool omits_marker; /* messages must not have its guard */
 	struct sbuf sent;
 	char buf[256];
-	unsigned nmessages, nremovals;
+	unsigned nmessages, nadditions, nremovals;
 	uint64_t slept_us;
 } x;
 
@@ -98,12 +98,13 @@ session_exchange(struct session *s, size_t target)
 }
 
 static void
-count_removal(const struct repair *repair, const struct rr *rr, bool is_added,
+count_change(const struct repair *repair, const struct rr *rr, bool is_added,
     bool is_certain)
 {
 	(void)repair;
 	(void)rr;
 	(void)is_certain;
+	x.nadditions += is_added;
 	x.nremovals += !is_added;
 }
 
@@ -119,7 +120,7 @@ set_up(const char *script)
 	x.repair = (struct repair){.session = &x.session,
 	    .diff = &x.diff,
 	    .target = STALE,
-	    .changed = count_removal};
+	    .changed = count_change};
 	sbuf_init(&x.sent, x.buf, sizeof(x.buf));
 }
 
@@ -144,6 +145,17 @@ repair_all(const char *stamp)
 }
 
 static void
+repair_host(const char *has, const char *wanted, const char *planned)
+{
+	transfer_host(&x.diff, HOLDER, "", wanted);
+	transfer_host(&x.diff, STALE, "", has);
+	assert_true(diff_end_first(&x.diff, x.session.targets));
+	transfer_host(&x.diff, HOLDER, "", wanted);
+	transfer_host(&x.diff, STALE, "", has);
+	repair_all(planned);
+}
+
+static void
 test_repair_of_a_name(void **state)
 {
 	static const struct {
@@ -164,6 +176,12 @@ test_repair_of_a_name(void **state)
 		"a1 t1", "*50", "L", "+a1+t1=;+a1=;+t1=;=;", "*50", 0, false},
 	    {"CNAME is deleted in one message", &current, "c1", "", "c50", "",
 		"-c=;", "c50", 1, false},
+	    {"guard of a deletion fails", &current, "a1", "t1", "*50", "LG",
+		"-a+t1=;-a=;", "", 0, false},
+	    {"TTL of an address", &current, "a1", "A1", "a50", "L",
+		"-a+a1=;-a+a1=;=;", "a50", 1, false},
+	    {"new CNAME", &current, "", "c1", "c50", "", "+c1=;", "c50", 0,
+		false},
 	    {"other CNAME", &current, "c1", "c2", "c50", "", "+c2=;=;", "c50",
 		1, false},
 	    {"TTL of a CNAME", &current, "c1", "C1", "c50", "", "-c;+c1=;=;",
@@ -191,12 +209,7 @@ test_repair_of_a_name(void **state)
 	for (i = 0; i < NELEM(rows); i++) {
 		set_up(rows[i].script);
 		x.diff.markers[STALE] = *rows[i].marker;
-		transfer_host(&x.diff, HOLDER, "", rows[i].wanted);
-		transfer_host(&x.diff, STALE, "", rows[i].has);
-		assert_true(diff_end_first(&x.diff, x.session.targets));
-		transfer_host(&x.diff, HOLDER, "", rows[i].wanted);
-		transfer_host(&x.diff, STALE, "", rows[i].has);
-		repair_all(rows[i].planned);
+		repair_host(rows[i].has, rows[i].wanted, rows[i].planned);
 		if (strcmp(x.sent.text, rows[i].sent) != 0)
 			fail_msg(
 			    "row \"%s\": sent %s", rows[i].name, x.sent.text);
@@ -237,6 +250,7 @@ test_failed_batch(void **state)
 		const char *name, *script;
 		unsigned nmessages, nwritten, nremovals;
 	} rows[] = {
+	    {"no failure", "", 2, 3, 3},
 	    {"marker has changed", "GG", 2, 0, 0},
 	    {"one stamp has changed", ".G.G.", 5, 2, 2},
 	    {"timeout", ".T", 2, 1, 3},
@@ -255,6 +269,51 @@ test_failed_batch(void **state)
 		check_row_int(rows[i].name, x.nremovals, rows[i].nremovals);
 		check_row_int(rows[i].name, x.repair.nrefused, 0);
 	}
+}
+
+static void
+test_only_changed_records_are_reported(void **state)
+{
+	(void)state;
+	set_up("");
+	repair_host("a1 a2", "a1 a3", "a50");
+	assert_true(x.nadditions == 1 && x.nremovals == 1);
+	set_up("");
+	repair_host("c1", "C1", "c50");
+	assert_true(x.nadditions == 1 && x.nremovals == 1);
+	assert_string_equal(x.repair.refusal, "");
+}
+
+static void
+test_first_refusal_is_reported(void **state)
+{
+	(void)state;
+	set_up("R.RN.NN.N");
+	repair_three_names(NULL);
+	assert_int_equal(x.repair.nrefused, 3);
+	assert_non_null(strstr(x.repair.refusal, "(REFUSED)"));
+}
+
+static void
+test_no_round_follows_a_timeout(void **state)
+{
+	(void)state;
+	set_up("R.R.T");
+	repair_three_names(NULL);
+	assert_int_equal(x.repair.nrefused, 1);
+}
+
+static void
+test_timeout_does_not_excuse_a_busy_name(void **state)
+{
+	(void)state;
+	set_up("T");
+	transfer_host(&x.diff, HOLDER, "", "a1");
+	assert_true(diff_end_first(&x.diff, x.session.targets));
+	transfer_host(&x.diff, HOLDER, "", "a2");
+	transfer_host(&x.diff, STALE, "", "a1");
+	repair_all("a50");
+	assert_int_equal(x.repair.noverlapped, 0);
 }
 
 static void
@@ -360,6 +419,9 @@ test_notauth_is_reported_as_a_refusal(void **state)
 	set_up("N");
 	assert_false(repair_marker(&x.session, STALE, &filling, &current));
 	assert_non_null(strstr(x.session.errors[STALE], "refused (NOTAUTH)"));
+	set_up("R");
+	assert_false(repair_marker(&x.session, STALE, &filling, &current));
+	assert_non_null(strstr(x.session.errors[STALE], "refused (REFUSED)"));
 }
 
 int
@@ -368,6 +430,10 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_repair_of_a_name),
 	    cmocka_unit_test(test_failed_batch),
+	    cmocka_unit_test(test_only_changed_records_are_reported),
+	    cmocka_unit_test(test_first_refusal_is_reported),
+	    cmocka_unit_test(test_no_round_follows_a_timeout),
+	    cmocka_unit_test(test_timeout_does_not_excuse_a_busy_name),
 	    cmocka_unit_test(test_repair_pauses_between_batches),
 	    cmocka_unit_test(test_purge_is_guarded),
 	    cmocka_unit_test(test_marker_needs_the_permission_for_stamps),

@@ -22,8 +22,12 @@ static struct {
 		REFUSING,
 		TRICKLING, /* sends an endless message, octet by octet */
 		ABORTING, /* sends the SOA record, and closes the connection */
-		CLOSING
+		CLOSING,
+		SERVING, /* sends the SOA record, and is then ENDING */
+		ENDING, /* sends that message twice more, and late */
+		ANSWERING /* sends the response that the test has built */
 	} server;
+	bool is_idle; /* no other work is waiting */
 	uint8_t response[512];
 	size_t response_len, nconnections;
 } x;
@@ -65,6 +69,10 @@ sock_is_transient(int error)
 void
 sock_poll(struct pollfd *pfd, size_t count, uint64_t until_us)
 {
+	if (count == 0) {
+		clock_us = until_us;
+		return;
+	}
 	assert_int_equal(count, 1);
 	pfd->revents = pfd->events & x.events;
 	if (pfd->revents == 0)
@@ -80,12 +88,16 @@ sock_send(int fd, const void *data, size_t len)
 	uint8_t *header = x.response + 2;
 
 	(void)fd;
+	if (x.server == ANSWERING) {
+		memcpy(header, (const uint8_t *)data + 2, 2);
+		return (ssize_t)len;
+	}
 	x.response_len = 2 + DNS_HEADER_LEN + sync_zone.len + 4;
 	memcpy(x.response, data, x.response_len);
 	header[2] |= (DNS_FLAG_QR | DNS_FLAG_AA) >> 8;
 	header[3] = RCODE_REFUSED;
 	header[11] = 0; /* ARCOUNT */
-	if (x.server == ABORTING) {
+	if (x.server == ABORTING || x.server == SERVING) {
 		header[3] = RCODE_NOERROR;
 		header[7] = 1; /* ANCOUNT */
 		memcpy(x.response + x.response_len, soa, sizeof(soa));
@@ -106,6 +118,13 @@ sock_receive(int fd, void *data, size_t cap)
 		memset(data, 0xff, 1);
 		return 1;
 	}
+	if (x.server == ENDING) {
+		clock_us += 2 * OVERDUE_US;
+		memcpy(x.response + x.response_len, x.response, x.response_len);
+		x.response_len *= 2;
+	}
+	if (x.server == SERVING)
+		x.server = ENDING;
 	if (x.server == ABORTING)
 		x.server = CLOSING;
 	assert_true(cap >= x.response_len);
@@ -249,12 +268,12 @@ test_unusable_target_is_not_awaited(void **state)
 }
 
 static bool
-always_yield(void *arg, uint64_t overdue_us, target_set finished)
+yield_unless_idle(void *arg, uint64_t overdue_us, target_set finished)
 {
 	(void)arg;
 	(void)overdue_us;
 	(void)finished;
-	return true;
+	return !x.is_idle;
 }
 
 static void
@@ -263,7 +282,7 @@ test_overdue_transfer_is_abandoned_without_an_error(void **state)
 	(void)state;
 	set_up(false);
 	x.server = TRICKLING;
-	x.session->must_yield = always_yield;
+	x.session->must_yield = yield_unless_idle;
 	(void)transfer();
 	assert_true(targets_contain(x.session->abandoned, 0));
 	assert_string_equal(x.session->errors[0], "");
@@ -272,10 +291,66 @@ test_overdue_transfer_is_abandoned_without_an_error(void **state)
 }
 
 static void
+test_transfer_is_complete_at_its_second_soa(void **state)
+{
+	(void)state;
+	set_up(false);
+	x.server = SERVING;
+	x.session->must_yield = yield_unless_idle;
+	(void)transfer();
+	assert_string_equal(x.session->errors[0], "");
+	assert_false(x.session->was_overdue);
+}
+
+static bool
+is_read_as_marker(struct rr answer)
+{
+	static uint8_t buf[DNS_MSG_MAX];
+	struct name owner = metadata_owner(&sync_zone, NULL);
+	struct builder builder;
+	struct marker marker;
+	struct msg msg;
+
+	set_up(false);
+	builder_init(&builder, buf, OPCODE_QUERY, &owner, TYPE_TXT);
+	wr_patch_u16(&builder.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
+	builder_add(&builder, MSG_ANSWER, &answer);
+	x.response[1] = (uint8_t)builder_end(&builder, &msg);
+	memcpy(x.response + 2, buf, x.response[1]);
+	x.response_len = 2u + x.response[1];
+	x.server = ANSWERING;
+	return session_query_marker(x.session, 0, &marker);
+}
+
+static void
+test_only_a_valid_answer_is_a_marker(void **state)
+{
+	struct rr rr = metadata_rr(NULL, NULL, &(struct marker){.lineage = 7});
+
+	(void)state;
+	assert_true(is_read_as_marker(rr));
+	assert_false(is_read_as_marker(rr_of(&rr.owner, "t1")));
+	rr.owner = sync_host;
+	assert_false(is_read_as_marker(rr));
+}
+
+static void
 test_key_of_a_baseline_is_kept(void **state)
 {
 	struct diff_baseline baseline = {.targets = targets_only(0)};
 	struct diff diff = {.baseline = &baseline, .key = {1, 2}};
+
+	(void)state;
+	set_up(false);
+	session_transfer(x.session, &diff);
+	assert_int_equal(diff.key[0], 1);
+	diff_free(&diff);
+}
+
+static void
+test_second_transfer_keeps_the_key(void **state)
+{
+	struct diff diff = {.is_second = true, .key = {1, 2}};
 
 	(void)state;
 	set_up(false);
@@ -346,10 +421,32 @@ test_sleep_ends_without_a_usable_target(void **state)
 }
 
 static void
+test_sleep_ends_on_time(void **state)
+{
+	uint64_t start_us = clock_us;
+
+	(void)state;
+	set_up(false);
+	session_sleep(x.session, SECOND);
+	assert_int_equal((clock_us - start_us) / SECOND, 1);
+}
+
+static void
 test_no_work_is_urgent_without_a_callback(void **state)
 {
 	(void)state;
 	set_up(false);
+	assert_false(session_delays_urgent_work(x.session));
+}
+
+static void
+test_callback_says_whether_work_is_urgent(void **state)
+{
+	(void)state;
+	set_up(false);
+	x.session->must_yield = yield_unless_idle;
+	assert_true(session_delays_urgent_work(x.session));
+	x.is_idle = true;
 	assert_false(session_delays_urgent_work(x.session));
 }
 
@@ -384,11 +481,16 @@ main(void)
 	    cmocka_unit_test(test_unusable_target_is_not_awaited),
 	    cmocka_unit_test(
 		test_overdue_transfer_is_abandoned_without_an_error),
+	    cmocka_unit_test(test_transfer_is_complete_at_its_second_soa),
+	    cmocka_unit_test(test_only_a_valid_answer_is_a_marker),
 	    cmocka_unit_test(test_key_of_a_baseline_is_kept),
+	    cmocka_unit_test(test_second_transfer_keeps_the_key),
 	    cmocka_unit_test(test_only_refusals_may_be_unsigned),
 	    cmocka_unit_test(test_only_a_transfer_is_reported_as_aborted),
 	    cmocka_unit_test(test_sleep_ends_without_a_usable_target),
+	    cmocka_unit_test(test_sleep_ends_on_time),
 	    cmocka_unit_test(test_no_work_is_urgent_without_a_callback),
+	    cmocka_unit_test(test_callback_says_whether_work_is_urgent),
 	    cmocka_unit_test(test_each_failed_call_fails_a_new_session),
 	};
 
