@@ -45,6 +45,7 @@ test_persistent_differences_are_found(void **state)
 		check_row_int(rows[i].name, d.count, rows[i].count);
 		check_row_int(
 		    rows[i].name, d.nnames[0], 1 + (*rows[i].first[0] != '\0'));
+		check_row_int(rows[i].name, d.nowners[0], d.nnames[0]);
 		for (t = 0; d.count > 0 && t < 2; t++) {
 			transfer_rr(&d, t, rr_of(&sync_zone, "a1"));
 			transfer_host(&d, t, "", rows[i].second[t]);
@@ -55,6 +56,23 @@ test_persistent_differences_are_found(void **state)
 		    rows[i].is_persistent);
 		diff_free(&d);
 	}
+}
+
+static void
+test_two_updates_in_flight_are_not_persistent(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	size_t t;
+
+	(void)state;
+	for (t = 0; t < 3; t++)
+		transfer_host(&d, t, "", t == 2 ? "a1" : "a2");
+	assert_true(diff_end_first(&d, 7));
+	for (t = 0; t < 3; t++)
+		transfer_host(&d, t, "", t == 0 ? "a3" : "a2");
+	diff_end_second(&d, 7);
+	assert_false(d.names->is_persistent);
+	diff_free(&d);
 }
 
 static void
@@ -171,6 +189,8 @@ test_changes_are_per_rrset(void **state)
 	txt->wanted = 3;
 	assert_int_equal(diff_rrset_changes(d.names->records), 0);
 	assert_int_equal(diff_rrset_changes(txt), 2);
+	diff_copy_rrset(d.names->records, 1, 3);
+	assert_int_equal(diff_rrset_changes(txt), 2);
 	diff_free(&d);
 }
 
@@ -258,6 +278,34 @@ test_stamp_needs_a_hash_as_its_owner(void **state)
 }
 
 static void
+test_stamp_is_a_cname(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct rr rr = stamp_rr(&sync_host, "a50");
+
+	(void)state;
+	rr.type = TYPE_NS;
+	transfer_rr(&d, 0, rr);
+	assert_int_equal(d.newest[0], VERSION_NONE);
+	diff_free(&d);
+}
+
+static void
+test_name_that_resembles_a_stamp_is_a_name_of_its_own(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+	struct name owner = stamp_rr(&sync_host, "a50").owner;
+
+	(void)state;
+	owner.data[owner.data[0] + 2] = 'x'; /* HASH.xddns-mux.example.test */
+	transfer_host(&d, 0, "", "a1");
+	transfer_rr(&d, 0, rr_of(&owner, "a1"));
+	assert_true(diff_end_first(&d, 3));
+	assert_int_equal(d.count, 2);
+	diff_free(&d);
+}
+
+static void
 test_zone_too_long_for_sync_has_no_metadata(void **state)
 {
 	struct name zone = {.len = 1}, owner;
@@ -282,6 +330,20 @@ test_two_names_with_one_id_fail_the_comparison(void **state)
 	transfer_host(&d, 0, "", "a1");
 	assert_true(diff_end_first(&d, 3));
 	transfer_host(&d, 0, "", "a1");
+	d.names->hash.label[0]++;
+	assert_false(try_transfer_rr(&d, 1, rr_of(&sync_host, "a1")));
+	diff_free(&d);
+}
+
+static void
+test_stamp_with_the_id_of_another_name_fails_the_comparison(void **state)
+{
+	struct diff d = {.zone = &sync_zone};
+
+	(void)state;
+	transfer_host(&d, 0, "a50", "");
+	assert_true(diff_end_first(&d, 3));
+	transfer_host(&d, 0, "a50", "");
 	d.names->hash.label[0]++;
 	assert_false(try_transfer_rr(&d, 1, rr_of(&sync_host, "a1")));
 	diff_free(&d);
@@ -314,6 +376,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_persistent_differences_are_found),
+	    cmocka_unit_test(test_two_updates_in_flight_are_not_persistent),
 	    cmocka_unit_test(test_apex_ns_and_metadata_are_special),
 	    cmocka_unit_test(test_changed_and_duplicate_markers),
 	    cmocka_unit_test(test_expired_stamps_are_listed),
@@ -324,8 +387,13 @@ main(void)
 	    cmocka_unit_test(test_full_digest_table_fails_its_target),
 	    cmocka_unit_test(test_baseline_needs_all_targets),
 	    cmocka_unit_test(test_stamp_needs_a_hash_as_its_owner),
+	    cmocka_unit_test(test_stamp_is_a_cname),
+	    cmocka_unit_test(
+		test_name_that_resembles_a_stamp_is_a_name_of_its_own),
 	    cmocka_unit_test(test_zone_too_long_for_sync_has_no_metadata),
 	    cmocka_unit_test(test_two_names_with_one_id_fail_the_comparison),
+	    cmocka_unit_test(
+		test_stamp_with_the_id_of_another_name_fails_the_comparison),
 	    cmocka_unit_test(test_each_failed_call_fails_the_comparison),
 	};
 

@@ -205,6 +205,9 @@ test_version_of_an_edit(void **state)
 	    {"ten types",
 		{{FLAGGED, NINE_TYPES, "a1"}, {CURRENT, NINE_TYPES, ""}},
 		.stamp = "*50+"},
+	    {"ten types, and an edit of a listed one",
+		{{FLAGGED, NINE_TYPES, "a1 d1"}, {CURRENT, NINE_TYPES, ""}},
+		.stamp = "*50+"},
 	    {"ten types and a missed update",
 		{{FLAGGED, NINE_TYPES, "a1"}, {CURRENT, "d60", ""}},
 		.stamp = NULL},
@@ -334,6 +337,8 @@ test_mass_deletion(void **state)
 	    {"one edit, and deletions by clients", 200, 100, "*50", RIGHT_HELD},
 	};
 	static const struct step after[] = {
+	    {"the source is down", {DOWN, {CURRENT, "", "a1"}},
+		.right = RIGHT_NONE},
 	    {"revoked, though few deletions are left",
 		{{FLAGGED, "", ""}, {CURRENT, "", "a1"}},
 		.right = RIGHT_REVOKED},
@@ -388,6 +393,27 @@ test_attempts_of_a_copied_edit_expire(void **state)
 		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
 		plan_pass(&p, copied);
 	}
+	free_passes(&p);
+}
+
+static void
+test_attempts_expire_by_rrset_while_the_right_is_delayed(void **state)
+{
+	static const struct copy edited[COPIES] = {
+	    {FLAGGED, "", "a2"}, {CURRENT, "", "a1"}};
+	static const struct copy copied[COPIES] = {
+	    {FLAGGED, "t50", "a2 t1"}, {CURRENT, "", "a2"}};
+	struct passes p = {.source = SOURCE};
+	unsigned i;
+
+	(void)state;
+	plan_pass(&p, edited);
+	for (i = 0; i < EDIT_ATTEMPTS_MAX; i++)
+		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
+	p.edits.delayed_until_us = EDIT_DELAY_US;
+	plan_pass(&p, copied);
+	plan_pass(&p, edited);
+	assert_int_equal(p.diff.names->verdict, NAME_EDITED);
 	free_passes(&p);
 }
 
@@ -467,6 +493,26 @@ test_change_is_an_edit_only_on_an_uninterrupted_source(void **state)
 }
 
 static void
+test_unchanged_source_may_be_restored_with_the_daemon(void **state)
+{
+	static const struct copy before[COPIES] = {
+	    {FLAGGED, "", "a1"}, {CURRENT, "", "a1"}};
+	static const struct copy after[COPIES] = {
+	    {FLAGGED, "", "a1"}, {CURRENT, "a30+", "a2"}};
+	struct diff_baseline baseline = {.targets = targets_below(2)};
+	struct passes p = {.source = SOURCE,
+	    .uninterrupted = ONLY_SOURCE,
+	    .baseline = &baseline};
+
+	(void)state;
+	plan_pass(&p, before);
+	plan_pass(&p, after);
+	assert_int_equal(p.diff.names->verdict, NAME_BEHIND);
+	free_passes(&p);
+	name_sums_free(&baseline.sums);
+}
+
+static void
 test_no_right_without_a_marker(void **state)
 {
 	static const struct copy copies[COPIES] = {
@@ -507,12 +553,16 @@ main(void)
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
 	    cmocka_unit_test(test_attempts_of_a_copied_edit_expire),
+	    cmocka_unit_test(
+		test_attempts_expire_by_rrset_while_the_right_is_delayed),
 	    cmocka_unit_test(test_target_is_behind_on_an_edit),
 	    cmocka_unit_test(test_restored_source_is_not_uninterrupted),
 	    cmocka_unit_test(test_second_edit_waits_for_a_clash_elsewhere),
 	    cmocka_unit_test(test_no_right_without_a_marker),
 	    cmocka_unit_test(
 		test_change_is_an_edit_only_on_an_uninterrupted_source),
+	    cmocka_unit_test(
+		test_unchanged_source_may_be_restored_with_the_daemon),
 	    cmocka_unit_test(
 		test_source_with_a_malformed_stamp_decides_no_conflict),
 	};

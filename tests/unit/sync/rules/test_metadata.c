@@ -184,6 +184,18 @@ test_guards_and_writes_follow_rfc2136(void **state)
 }
 
 static void
+test_probes_that_write_are_updates(void **state)
+{
+	struct probe probe;
+
+	(void)state;
+	metadata_build_probe(&probe, PROBE_WRITE, &sync_zone);
+	assert_true(probe.req.msg.counts[MSG_UPDATE] > 0);
+	metadata_build_probe(&probe, PROBE_ERASE, &sync_zone);
+	assert_true(probe.req.msg.counts[MSG_UPDATE] > 0);
+}
+
+static void
 test_unmark_takes_only_markers_and_stamps(void **state)
 {
 	static const struct row {
@@ -228,6 +240,7 @@ main(void)
 	    cmocka_unit_test(test_largest_stamps_fit),
 	    cmocka_unit_test(test_only_canonical_markers_parse),
 	    cmocka_unit_test(test_guards_and_writes_follow_rfc2136),
+	    cmocka_unit_test(test_probes_that_write_are_updates),
 	    cmocka_unit_test(test_unmark_takes_only_markers_and_stamps),
 	};
 

@@ -30,6 +30,10 @@ test_classification(void **state)
 		.outdated = 2},
 	    {"unrelated, the other disabled", "c-", {FOREIGN}, CURRENT, FLOOR,
 		.disabled = 2},
+	    {"a higher floor, the other down", "c-", {CURRENT}, RESTORED,
+		.floor = FLOOR},
+	    {"a higher floor of another lineage", "c-", {FOREIGN}, RESTORED, 5,
+		.disabled = 2},
 	    {"two lineages, none known", "xx", {CURRENT, FOREIGN},
 		.is_incomparable = true},
 	};
@@ -310,6 +314,9 @@ test_versions_of_refused_rrsets(void **state)
 	    {"a pinned copy differs",
 		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {CURRENT, PIN, "a2"}},
 		"a32 *20", 1},
+	    {"a new pin goes first",
+		{{CURRENT, "", "a1"}, {FILLING, "", ""}, {FILLING, "", "a2"}},
+		PIN, 4},
 	    {"a conflict and a full stamp",
 		{{CURRENT, NINE_TYPES, "a1 t1"}, {FILLING, "t20", "t1"},
 		    {CURRENT, NINE_TYPES, "a1"}},
@@ -444,6 +451,20 @@ test_fill_needs_a_current_copy(void **state)
 }
 
 static void
+test_joining_copies_alone_repair_a_missed_update(void **state)
+{
+	static const struct copy copies[COPIES] = {
+	    {FILLING, "a50", "a1"}, {FILLING, "", ""}, DOWN};
+	struct passes p = {.source = TARGET_NONE, .disabled = 4};
+
+	(void)state;
+	plan_pass(&p, copies);
+	assert_int_equal(p.diff.names->pinned, TARGETS_EMPTY);
+	assert_int_equal(p.diff.names->repair.targets, 2);
+	free_passes(&p);
+}
+
+static void
 test_target_in_conflict_is_not_catching_up(void **state)
 {
 	struct plan p = {
@@ -467,6 +488,7 @@ main(void)
 	    cmocka_unit_test(test_conflicts_are_counted),
 	    cmocka_unit_test(test_serial),
 	    cmocka_unit_test(test_fill_needs_a_current_copy),
+	    cmocka_unit_test(test_joining_copies_alone_repair_a_missed_update),
 	    cmocka_unit_test(test_target_in_conflict_is_not_catching_up),
 	};
 

@@ -170,6 +170,26 @@ test_names_are_reconciled(void **state)
 	}
 }
 
+static void
+test_neither_of_two_stamps_counts(void **state)
+{
+	struct reconcile plan = {.targets = targets_below(2),
+	    .source = SOURCE,
+	    .is_synced = true,
+	    .start_version = START};
+	struct diff diff = {.zone = &sync_zone};
+
+	(void)state;
+	transfer_host(&diff, 0, "", "a1");
+	assert_true(diff_end_first(&diff, plan.targets));
+	transfer_host(&diff, 0, "t50", "a1");
+	transfer_host(&diff, 0, "t60", "");
+	diff_end_second(&diff, plan.targets);
+	reconcile_name(&plan, &diff, diff.names, NOW_MS, 0);
+	assert_true(stamp_is(&diff.names->repair.stamp, "a" NEW));
+	diff_free(&diff);
+}
+
 /* Target 0 has nnames names, and the source lacks the first nmissing. */
 static const struct risk_row {
 	const char *name;
@@ -252,6 +272,7 @@ main(void)
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_markers_are_reconciled),
 	    cmocka_unit_test(test_names_are_reconciled),
+	    cmocka_unit_test(test_neither_of_two_stamps_counts),
 	    cmocka_unit_test(test_large_deletions_are_a_risk),
 	};
 

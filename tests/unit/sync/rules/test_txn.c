@@ -153,6 +153,35 @@ test_holders_are_identified(void **state)
 }
 
 static void
+test_answer_for_another_owner_is_ignored(void **state)
+{
+	struct rr rr;
+
+	(void)state;
+	begin();
+	rr = metadata_rr(NULL, NULL, &current);
+	rr.owner = sync_host;
+	respond(0, NULL, rr);
+	assert_false(marker_exists(&x.markers[0]));
+	respond(0, names, stamp_rr(&sync_zone, "a50"));
+	assert_int_equal(names->stored[0].count, 0);
+}
+
+static void
+test_only_updated_names_show_a_write(void **state)
+{
+	(void)state;
+	begin();
+	add(MSG_UPDATE, "a=");
+	assert_true(txn_add_name(&x, &names[1], &sync_zone, stored[1]));
+	x.version = 60;
+	read_target(0, &current, "a60");
+	respond(0, &names[1], stamp_rr(&sync_zone, ""));
+	txn_find_holders(&x, 1, 3, &current);
+	assert_int_equal(x.applied, 1);
+}
+
+static void
 test_disabled_target_is_not_awaited(void **state)
 {
 	const struct marker filling = {7, 10, 20, 1, false};
@@ -196,7 +225,7 @@ test_step_after_a_read(void **state)
 		target_set valid, holders, applied;
 		const char *dry_runs;
 		unsigned attempts;
-		bool is_reread, is_deletion;
+		bool is_reread, is_deletion, has_prereq;
 		target_set entitled; /* targets with the right to edit */
 	} rows[] = {
 	    {"no prerequisites", {TXN_WRITE, .recipients = 3}, {.required = 2},
@@ -253,6 +282,11 @@ test_step_after_a_read(void **state)
 		.is_deletion = true},
 	    {"and not before a pass", {.action = TXN_WAIT}, {.required = 2}, 3,
 		1, .is_deletion = true},
+	    {"nor with a prerequisite", {.action = TXN_WAIT},
+		{.required = 2, .behind = 2}, 3, 1, .is_deletion = true,
+		.has_prereq = true},
+	    {"nor without a holder", {.action = TXN_WAIT},
+		{.required = 2, .behind = 3}, 3, 0, .is_deletion = true},
 	    {"contention", {.action = TXN_CONTENDED}, {.required = 1}, 3, 3,
 		.attempts = TXN_ATTEMPTS_MAX},
 	};
@@ -264,6 +298,7 @@ test_step_after_a_read(void **state)
 		begin();
 		in.forms.updates =
 		    rows[i].is_deletion ? UPDATE_DELETE_RRSET : UPDATE_ADD;
+		in.forms.prereqs = rows[i].has_prereq ? PREREQ_OTHER : 0;
 		x.valid = x.writable = rows[i].valid;
 		TARGETS_FOREACH (t, rows[i].entitled)
 			x.markers[t].has_edit_right = true;
@@ -665,6 +700,31 @@ test_remembered_versions(void **state)
 }
 
 static void
+test_full_cache_has_no_version_of_another_name(void **state)
+{
+	static struct stamp_cache cache;
+
+	(void)state;
+	memset(cache.entries, 1, sizeof(cache.entries));
+	begin();
+	assert_false(stamp_cache_has_newer(&cache, &x, 0));
+}
+
+static void
+test_remembered_stamp_ends_at_its_count(void **state)
+{
+	static struct stamp_cache cache;
+
+	(void)state;
+	begin();
+	add(MSG_UPDATE, "a=");
+	names->stamp = stamp_of("a50 t40");
+	names->stamp.count = 1;
+	stamp_cache_store(&cache, &x, 5);
+	assert_false(stamp_cache_has_newer(&cache, &x, 0));
+}
+
+static void
 test_count_of_a_remembered_stamp_is_not_trusted(void **state)
 {
 	static struct stamp_cache cache;
@@ -684,6 +744,8 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_holders_are_identified),
+	    cmocka_unit_test(test_answer_for_another_owner_is_ignored),
+	    cmocka_unit_test(test_only_updated_names_show_a_write),
 	    cmocka_unit_test(test_disabled_target_is_not_awaited),
 	    cmocka_unit_test(test_step_after_a_read),
 	    cmocka_unit_test(test_rejection_stands_unless_guards_fail),
@@ -697,6 +759,8 @@ main(void)
 	    cmocka_unit_test(test_300_names_fit),
 	    cmocka_unit_test(test_hint_requires_the_flag_of_its_target),
 	    cmocka_unit_test(test_remembered_versions),
+	    cmocka_unit_test(test_full_cache_has_no_version_of_another_name),
+	    cmocka_unit_test(test_remembered_stamp_ends_at_its_count),
 	    cmocka_unit_test(
 		test_marker_query_is_shared_unless_guards_have_failed),
 	    cmocka_unit_test(test_write_is_groupable_with_those_of_its_key),
