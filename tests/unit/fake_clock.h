@@ -9,6 +9,7 @@
 #define BOOT_MS UINT64_C(1700000000000) /* Unix time */
 
 static uint64_t clock_us = 100 * SECOND;
+static uint64_t boot_ms = BOOT_MS;
 
 /* No two events have the same time. */
 uint64_t
@@ -27,7 +28,7 @@ mono_timeout_ms(uint64_t due_us)
 uint64_t
 wall_ms(void)
 {
-	return BOOT_MS + clock_us / 1000;
+	return boot_ms + clock_us / 1000;
 }
 
 uint64_t

@@ -41,7 +41,7 @@ static struct fixture {
 	struct conf conf;
 	struct name zones[2];
 	struct floor_cache cache;
-	struct sync_status status[2 * NTARGETS];
+	struct sync_status status[TARGET_NONE + 1];
 	struct session session;
 	struct addr_table *addrs;
 	struct sync *sync;
@@ -52,6 +52,7 @@ static struct fixture {
 
 	struct copy copies[NTARGETS];
 	const char *script; /* the responses to writes */
+	bool has_urgent_work;
 	/* Unless NULL, each is called once, after that step of a pass. */
 	void (*on_transfer)(void), (*on_sleep)(void), (*on_write)(void);
 	unsigned npasses, ntransfers, nwrites; /* in the last run_pass() */
@@ -125,7 +126,7 @@ bool
 session_delays_urgent_work(struct session *s)
 {
 	(void)s;
-	return false;
+	return x.has_urgent_work;
 }
 
 int

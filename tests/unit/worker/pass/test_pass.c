@@ -77,6 +77,32 @@ test_lost_marker_is_logged_when_it_is_certain(void **state)
 }
 
 static void
+test_lost_marker_is_a_warning_without_another_copy(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	x.copies[B].marker = unmarked;
+	set_usable(targets_only(B));
+	request_pass();
+	assert_int_equal(count_logged("no bookkeeping record"), 1);
+}
+
+static void
+test_missing_marker_is_a_warning_at_start_up(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	x.copies[B].marker = unmarked;
+	memset(&x.cache, 0, sizeof(x.cache));
+	memset(x.status, 0, sizeof(x.status));
+	start_worker();
+	request_pass();
+	assert_int_equal(count_logged("no bookkeeping record"), 1);
+}
+
+static void
 test_fill_begins_with_a_nonce(void **state)
 {
 	(void)state;
@@ -151,6 +177,44 @@ test_target_that_refuses_its_nonce_is_left_out(void **state)
 }
 
 static void
+test_ignored_nonce_is_logged_once(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker = unmarked;
+	request_pass();
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_FAILED);
+	assert_int_equal(count_logged("resynchronising"), 1);
+}
+
+static void
+test_failed_checkpoint_keeps_the_floor(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	clock_us += SYNC_KEEP_MS * UINT64_C(1000);
+	x.script = "GG";
+	request_pass();
+	assert_int_equal(x.nwrites, 2);
+	assert_int_equal(sync_known_marker(x.zone).purged, FLOOR);
+}
+
+static void
+test_write_of_an_old_marker_keeps_the_floor(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].marker.purged = FLOOR - 1;
+	x.copies[A].marker.has_edit_right = true;
+	start_worker();
+	set_usable(targets_only(A));
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+	assert_int_equal(sync_known_marker(x.zone).purged, FLOOR);
+}
+
+static void
 test_checkpoint_is_followed_by_a_purge(void **state)
 {
 	(void)state;
@@ -192,6 +256,17 @@ test_purge_has_a_time_limit(void **state)
 	x.on_write = take_a_minute;
 	request_pass();
 	assert_int_equal(x.nwrites, 1);
+}
+
+static void
+test_urgent_work_shortens_a_purge(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].nexpired = 20;
+	x.has_urgent_work = true;
+	request_pass();
+	assert_int_equal(x.nwrites, 3);
 }
 
 static void
@@ -520,6 +595,77 @@ test_restarted_source_gets_its_edit_back(void **state)
 }
 
 static void
+test_revocation_lasts_until_the_source_has_accepted_it(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[B].marker.has_edit_right = true;
+	start_worker();
+	x.script = "G.";
+	request_pass();
+	assert_int_equal(x.nwrites, 2);
+	x.copies[B].marker.has_edit_right = false;
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+}
+
+static void
+test_revocation_outlasts_a_contest(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[B].nadded = 20; /* a mass deletion on A */
+	x.script = "T";
+	request_pass();
+
+	/* During the contest, A gets a new marker with the flag. */
+	x.copies[B].nadded = 0;
+	x.copies[B].marker.synced += 2;
+	x.copies[B].marker.has_edit_right = true;
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+
+	x.copies[A].marker = x.copies[B].marker;
+	x.copies[B].marker.has_edit_right = false;
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+	assert_false(x.status[A].has_edit_right);
+}
+
+static void
+test_delayed_right_causes_passes_but_no_warning(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[B].marker.has_edit_right = true;
+	restart_target(B);
+	request_pass();
+	x.copies[B].marker.has_edit_right = false;
+	request_pass();
+	assert_false(x.status[A].has_edit_right);
+	assert_true(run_pass());
+	stop_b();
+	request_pass();
+	assert_string_equal(x.status[A].reason, "");
+}
+
+static void
+test_pin_on_the_source_is_no_edit(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	set_host(A, "", "a1");
+	set_host(B, "", "a1");
+	request_pass();
+	set_host(B, "a50", "");
+	x.copies[A].marker =
+	    (struct marker){.lineage = 7, .purged = FLOOR, .nonce = 1};
+	request_pass();
+	assert_int_equal(x.status[A].conflicts, 1);
+	assert_int_equal(count_logged("undone"), 0);
+}
+
+static void
 test_edit_is_logged_when_it_has_a_version(void **state)
 {
 	(void)state;
@@ -573,6 +719,20 @@ test_baseline_ends_with_its_floor(void **state)
 }
 
 static void
+test_baseline_outlasts_a_new_floor_or_a_difference_alone(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[A].marker.purged = x.copies[B].marker.purged = FLOOR + 1;
+	request_pass();
+	set_host(B, "", "a1");
+	x.script = "G";
+	request_pass();
+	request_pass();
+	assert_int_equal(count_logged("undone"), 1);
+}
+
+static void
 test_conflict_has_one_text_on_both_sides(void **state)
 {
 	(void)state;
@@ -594,6 +754,52 @@ test_conflict_is_kept_while_one_side_is_down(void **state)
 	request_pass();
 	assert_int_equal(x.status[A].conflicts, 1);
 	assert_string_equal(x.status[A].reason, x.status[B].reason);
+}
+
+static void
+test_new_conflicts_count_while_one_side_is_down(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	x.copies[A].nadded = 1;
+	request_pass();
+	set_usable(BOTH);
+	x.copies[A].nadded = 2;
+	request_pass();
+	assert_int_equal(x.status[A].conflicts, 2);
+}
+
+static void
+test_resolved_conflict_leaves_no_count_or_warning(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	set_host(A, "", "a1");
+	request_pass();
+	assert_int_equal(count_logged("target A"), 1);
+	deliver_to_b();
+	request_pass();
+	assert_int_equal(x.status[A].conflicts, 0);
+	assert_string_equal(x.status[A].reason, "");
+	assert_int_equal(count_logged("target A"), 0);
+}
+
+static void
+test_lasting_conflict_keeps_its_example(void **state)
+{
+	size_t i;
+
+	(void)state;
+	set_up(2, A);
+	log_set_level(LEVEL_WARNING);
+	x.copies[A].marker.has_edit_right = false;
+	x.copies[A].nadded = 20;
+	for (i = 0; i < 5; i++) {
+		start_worker(); /* its new key changes the order of names */
+		request_pass();
+	}
+	assert_int_equal(count_logged("target B: conflict"), 1);
 }
 
 static void
@@ -652,6 +858,28 @@ test_large_repair_is_logged_at_its_end(void **state)
 }
 
 static void
+test_verdict_is_logged_for_records_or_a_stamp_alone(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	set_host(A, "", "a1");
+	request_pass();
+	assert_int_equal(count_logged("no version decides"), 1);
+	set_host(A, "a50", "");
+	request_pass();
+	assert_int_equal(count_logged("the higher versions win"), 1);
+}
+
+static void
+test_in_sync_is_not_logged_again(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	request_pass();
+	assert_int_equal(count_logged("in sync"), 0);
+}
+
+static void
 test_failed_source_shows_that_edits_are_not_copied(void **state)
 {
 	(void)state;
@@ -671,6 +899,58 @@ test_failed_source_with_its_right_shows_only_the_error(void **state)
 	x.script = "T";
 	request_pass();
 	assert_string_equal(x.status[A].reason, "timeout");
+}
+
+static void
+test_unread_source_and_other_targets_show_only_the_error(void **state)
+{
+	(void)state;
+	set_up(3, A);
+	x.copies[A].has_no_soa = true;
+	set_host(C, "a50", "a1");
+	x.script = "T";
+	request_pass();
+	assert_string_equal(x.status[A].reason, "no SOA");
+	assert_string_equal(x.status[B].reason, "timeout");
+	assert_string_equal(x.status[C].reason, "");
+}
+
+static void
+test_source_shows_its_right_while_another_target_is_down(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	stop_b();
+	request_pass();
+	assert_true(x.status[A].has_edit_right);
+	assert_false(x.status[B].has_edit_right);
+	assert_string_equal(x.status[A].reason, "");
+}
+
+static void
+test_missing_right_is_described_once(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[A].marker.has_edit_right = false;
+	set_host(A, "", "a1");
+	request_pass();
+	stop_b();
+	request_pass();
+	assert_int_equal(count_logged("direct edits"), 1);
+}
+
+static void
+test_missing_right_is_not_described_during_a_repair(void **state)
+{
+	(void)state;
+	set_up(3, A);
+	x.copies[A].marker.has_edit_right = false;
+	set_host(B, "a50", "a1");
+	set_usable(BOTH);
+	request_pass();
+	assert_int_equal(state_of(A), SYNC_BEHIND);
+	assert_string_equal(x.status[A].reason, "");
 }
 
 static void
@@ -771,6 +1051,18 @@ test_signing_warning_lasts_until_the_keys_match(void **state)
 	assert_string_equal(x.status[B].warning, "");
 }
 
+static void
+test_unsigned_zone_has_no_signing_warning(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	log_set_level(LEVEL_WARNING);
+	strlcpy(x.status[TARGET_NONE].warning, "of another zone",
+	    sizeof(x.status->warning));
+	request_pass();
+	assert_int_equal(count_logged("zone"), 0);
+}
+
 int
 main(void)
 {
@@ -779,15 +1071,22 @@ main(void)
 	    cmocka_unit_test(test_unrelated_copy_fails),
 	    cmocka_unit_test(test_lost_marker_is_logged_once),
 	    cmocka_unit_test(test_lost_marker_is_logged_when_it_is_certain),
+	    cmocka_unit_test(
+		test_lost_marker_is_a_warning_without_another_copy),
+	    cmocka_unit_test(test_missing_marker_is_a_warning_at_start_up),
 	    cmocka_unit_test(test_fill_begins_with_a_nonce),
 	    cmocka_unit_test(test_first_conflict_is_reported_with_the_markers),
 	    cmocka_unit_test(
 		test_marker_waits_for_a_pin_whose_guard_has_failed),
 	    cmocka_unit_test(test_outdated_copy_fills_no_other),
 	    cmocka_unit_test(test_target_that_refuses_its_nonce_is_left_out),
+	    cmocka_unit_test(test_ignored_nonce_is_logged_once),
+	    cmocka_unit_test(test_failed_checkpoint_keeps_the_floor),
+	    cmocka_unit_test(test_write_of_an_old_marker_keeps_the_floor),
 	    cmocka_unit_test(test_checkpoint_is_followed_by_a_purge),
 	    cmocka_unit_test(test_no_stamp_above_a_lowered_floor_is_purged),
 	    cmocka_unit_test(test_purge_has_a_time_limit),
+	    cmocka_unit_test(test_urgent_work_shortens_a_purge),
 	    cmocka_unit_test(test_new_marker_ends_the_backoff),
 	    cmocka_unit_test(test_update_arrives_between_the_transfers),
 	    cmocka_unit_test(test_name_vanishes_between_the_transfers),
@@ -809,20 +1108,40 @@ main(void)
 	    cmocka_unit_test(test_abandoned_transfer_is_no_warning),
 	    cmocka_unit_test(test_abandoned_transfer_renews_no_conflict),
 	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
+	    cmocka_unit_test(
+		test_revocation_lasts_until_the_source_has_accepted_it),
+	    cmocka_unit_test(test_revocation_outlasts_a_contest),
+	    cmocka_unit_test(test_delayed_right_causes_passes_but_no_warning),
+	    cmocka_unit_test(test_pin_on_the_source_is_no_edit),
 	    cmocka_unit_test(test_edit_is_logged_when_it_has_a_version),
 	    cmocka_unit_test(test_warnings_of_undone_edits_are_limited),
 	    cmocka_unit_test(test_edit_shortens_a_purge),
 	    cmocka_unit_test(test_baseline_ends_with_its_floor),
+	    cmocka_unit_test(
+		test_baseline_outlasts_a_new_floor_or_a_difference_alone),
 	    cmocka_unit_test(test_conflict_has_one_text_on_both_sides),
 	    cmocka_unit_test(test_conflict_is_kept_while_one_side_is_down),
+	    cmocka_unit_test(test_new_conflicts_count_while_one_side_is_down),
+	    cmocka_unit_test(test_resolved_conflict_leaves_no_count_or_warning),
+	    cmocka_unit_test(test_lasting_conflict_keeps_its_example),
 	    cmocka_unit_test(test_conflict_does_not_keep_the_text_of_a_failure),
 	    cmocka_unit_test(test_target_in_conflict_verifies_another),
 	    cmocka_unit_test(test_repair_without_effect_fails_its_target),
 	    cmocka_unit_test(test_large_repair_is_logged_at_its_end),
 	    cmocka_unit_test(
+		test_verdict_is_logged_for_records_or_a_stamp_alone),
+	    cmocka_unit_test(test_in_sync_is_not_logged_again),
+	    cmocka_unit_test(
 		test_failed_source_shows_that_edits_are_not_copied),
 	    cmocka_unit_test(
 		test_failed_source_with_its_right_shows_only_the_error),
+	    cmocka_unit_test(
+		test_unread_source_and_other_targets_show_only_the_error),
+	    cmocka_unit_test(
+		test_source_shows_its_right_while_another_target_is_down),
+	    cmocka_unit_test(test_missing_right_is_described_once),
+	    cmocka_unit_test(
+		test_missing_right_is_not_described_during_a_repair),
 	    cmocka_unit_test(test_right_to_edit_is_described_only_if_judged),
 	    cmocka_unit_test(
 		test_copy_older_than_a_disabled_target_has_a_reason),
@@ -830,6 +1149,7 @@ main(void)
 	    cmocka_unit_test(test_ordinary_name_in_a_command_is_not_quoted),
 	    cmocka_unit_test(test_only_a_loss_of_all_markers_is_a_warning),
 	    cmocka_unit_test(test_signing_warning_lasts_until_the_keys_match),
+	    cmocka_unit_test(test_unsigned_zone_has_no_signing_warning),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -134,6 +134,10 @@ test_repeated_misses_let_a_slow_transfer_finish(void **state)
 		    &s, &triggers, PASS_MISSED, triggers.missed_us + 1);
 	}
 	assert_true(nyields >= 1 && nyields <= 10);
+	triggers.requested_us = s.pass_us;
+	assert_int_equal(
+	    schedule_next(&s, &triggers, START).priority, PRIORITY_UNVERIFIED);
+	triggers.requested_us = 0;
 	triggers.missed_us = s.pass_us + HOUR;
 	assert_true(schedule_must_yield(
 	    &slow, 0, schedule_next(&s, &triggers, START).priority));
@@ -264,6 +268,17 @@ test_restart_ends_the_backoff(void **state)
 }
 
 static void
+test_success_ends_the_backoff(void **state)
+{
+	const struct schedule_result success = {.needs_retry = false};
+	struct schedule s = {.retries = 20, .backoff_us = 8 * SECOND};
+
+	(void)state;
+	schedule_end_pass(&s, &success, START);
+	assert_true(retry_delay_us(&s, false) < SECOND);
+}
+
+static void
 test_abandoned_transfer_is_repeated_last(void **state)
 {
 	const struct schedule_result result = {
@@ -275,6 +290,8 @@ test_abandoned_transfer_is_repeated_last(void **state)
 	schedule_end_pass(&s, &result, START);
 	assert_int_equal(
 	    schedule_next(&s, &triggers, START).reason, PASS_RETRY);
+	assert_false(
+	    schedule_is_urgent(schedule_next(&s, &triggers, START).priority));
 }
 
 int
@@ -292,6 +309,7 @@ main(void)
 	    cmocka_unit_test(test_omitted_pass_serves_no_request),
 	    cmocka_unit_test(test_request_ends_the_backoff),
 	    cmocka_unit_test(test_restart_ends_the_backoff),
+	    cmocka_unit_test(test_success_ends_the_backoff),
 	    cmocka_unit_test(test_abandoned_transfer_is_repeated_last),
 	};
 

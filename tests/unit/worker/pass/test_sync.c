@@ -2,6 +2,21 @@
 /* When a pass runs, is omitted or gives way, and what the update path sees. */
 #include "pass_build.h"
 
+#define wakeup_signal real_wakeup_signal
+#include "lib/net/wakeup.c"
+#undef wakeup_signal
+
+void wakeup_signal(struct wakeup *wakeup);
+
+static unsigned nwakeups;
+
+void
+wakeup_signal(struct wakeup *wakeup)
+{
+	nwakeups++;
+	real_wakeup_signal(wakeup);
+}
+
 static void
 raise_serial(void)
 {
@@ -246,6 +261,21 @@ test_conflict_is_not_ended_by_an_omitted_pass(void **state)
 }
 
 static void
+test_zone_without_a_floor_is_not_verified_by_an_omitted_pass(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	boot_ms = 0; /* in 1970, no checkpoint can set a floor */
+	x.copies[A].marker = x.copies[B].marker = (struct marker){.lineage = 7};
+	request_pass();
+	boot_ms = BOOT_MS;
+	assert_int_equal(x.nwrites, 0);
+	restart_target(B);
+	assert_true(run_pass());
+	assert_int_equal(state_of(B), SYNC_UNVERIFIED);
+}
+
+static void
 test_reason_is_shown_again_after_a_reload(void **state)
 {
 	(void)state;
@@ -337,6 +367,31 @@ test_transfer_yields_when_a_target_is_disabled(void **state)
 }
 
 static void
+expect_yield(void)
+{
+	assert_true(x.session.must_yield(x.sync, 0, BOTH));
+}
+
+static void
+miss_while_stalled(void)
+{
+	sync_missed(x.zone, targets_only(B));
+	expect_yield();
+}
+
+static void
+test_transfer_yields_if_its_pass_is_or_becomes_urgent(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	x.on_transfer = expect_yield;
+	request_pass();
+	clock_us += 3600 * SECOND;
+	x.on_transfer = miss_while_stalled;
+	assert_true(run_pass());
+}
+
+static void
 expect_late_yield(void)
 {
 	assert_false(x.session.must_yield(x.sync, 0, TARGETS_EMPTY));
@@ -400,6 +455,34 @@ test_only_limited_requests_cause_a_pause(void **state)
 	}
 }
 
+static void
+test_retries_postpone_no_other_zone(void **state)
+{
+	static const struct copy faults[] = {
+	    {.has_no_soa = true}, {.is_stalled = true}};
+	size_t i, n;
+
+	(void)state;
+	for (i = 0; i < NELEM(faults); i++) {
+		set_up(2, TARGET_NONE);
+		add_zone();
+		x.copies[A].has_no_soa = x.copies[B].has_no_soa = false;
+		assert_true(run_pass());
+		x.copies[A] = x.copies[B] = faults[i];
+		/* Use up the prompt retries, which are urgent. */
+		for (n = 0; n < 6; n++) {
+			clock_us += SECOND;
+			x.on_transfer = take_a_second;
+			assert_true(run_pass());
+			assert_ptr_equal(x.session.zone, &x.zones[1]);
+		}
+		x.session.zone = &x.zones[0]; /* the poll's question */
+		poll_serial(A, SERIAL + 1, mono_us());
+		assert_true(run_pass());
+		assert_ptr_equal(x.session.zone, &x.zones[0]);
+	}
+}
+
 /* Events from the main thread */
 
 static void
@@ -434,6 +517,32 @@ test_disabling_a_target_causes_a_pass(void **state)
 	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
 	assert_int_equal(state_of(A), SYNC_IN_SYNC);
 	assert_true(run_pass());
+}
+
+static void
+test_thread_is_woken_only_for_a_pass(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	nwakeups = 0;
+	add_hint();
+	sync_hint_applied(x.zone, A);
+	assert_int_equal(nwakeups, 0);
+	restart_target(B);
+	assert_int_equal(nwakeups, 1);
+	sync_set_targets(
+	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	assert_int_equal(nwakeups, 2);
+}
+
+static void
+test_failed_target_counts_as_behind(void **state)
+{
+	(void)state;
+	set_up(3, TARGET_NONE);
+	x.status[A].state = SYNC_BEHIND;
+	x.status[B].state = SYNC_FAILED;
+	assert_int_equal(sync_behind(x.zone), BOTH);
 }
 
 static void
@@ -500,17 +609,24 @@ main(void)
 	    cmocka_unit_test(test_update_needs_a_transfer_whatever_the_serial),
 	    cmocka_unit_test(test_update_that_nobody_missed_is_no_change),
 	    cmocka_unit_test(test_conflict_is_not_ended_by_an_omitted_pass),
+	    cmocka_unit_test(
+		test_zone_without_a_floor_is_not_verified_by_an_omitted_pass),
 	    cmocka_unit_test(test_reason_is_shown_again_after_a_reload),
 	    cmocka_unit_test(test_second_edit_survives_after_an_omitted_pass),
 	    cmocka_unit_test(test_zones_take_turns),
 	    cmocka_unit_test(test_transfer_yields_only_if_that_helps),
 	    cmocka_unit_test(test_transfer_yields_when_a_target_is_disabled),
 	    cmocka_unit_test(
+		test_transfer_yields_if_its_pass_is_or_becomes_urgent),
+	    cmocka_unit_test(
 		test_transfer_yields_to_a_routine_pass_only_when_late),
 	    cmocka_unit_test(test_only_limited_requests_cause_a_pause),
+	    cmocka_unit_test(test_retries_postpone_no_other_zone),
 	    cmocka_unit_test(test_new_worker_trusts_no_crashed_one),
 	    cmocka_unit_test(test_idle_timeout_is_no_restart),
 	    cmocka_unit_test(test_disabling_a_target_causes_a_pass),
+	    cmocka_unit_test(test_thread_is_woken_only_for_a_pass),
+	    cmocka_unit_test(test_failed_target_counts_as_behind),
 	    cmocka_unit_test(test_old_hint_does_not_hide_a_new_miss),
 	    cmocka_unit_test(test_pass_resets_the_missed_updates),
 	    cmocka_unit_test(test_unfinished_repair_settles_nothing),
