@@ -2,6 +2,8 @@
 /* Hinted handoff to target 1, which the tests play. */
 #include "worker/update/handoff.h"
 
+#include "lib/base/log.h"
+#include "lib/net/sock.h"
 #include "update_rig.h"
 
 #define TSIG_ROOM 400 /* a little more than a builder leaves free */
@@ -305,6 +307,38 @@ test_hint_outlasts_an_outage_during_the_check(void **state)
 }
 
 static void
+test_only_hints_after_an_outage_are_logged(void **state)
+{
+	static const struct row {
+		const char *name;
+		bool has_hint, has_outage;
+	} rows[] = {
+	    {"hint", true, false},
+	    {"outage", false, true},
+	    {"both", true, true},
+	};
+	const struct row *row;
+	struct log_packet packet;
+	int fds[2]; /* they stay open for the log of later tests */
+	size_t len;
+
+	(void)state;
+	assert_int_equal(sock_packet_pair(fds), 0);
+	log_to_channel(fds[1]);
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		if (row->has_hint)
+			update(1);
+		if (row->has_outage)
+			(void)handoff_run(handoff, targets_only(0), tick());
+		while (run() > 0)
+			respond(OUTCOME_APPLIED);
+		check_row_int(row->name,
+		    sock_receive_packet(fds[0], &packet, sizeof(packet), &len),
+		    row->has_hint && row->has_outage);
+	}
+}
+
+static void
 test_handoff_is_idle_without_synced_zones(void **state)
 {
 	static struct conf plain;
@@ -335,6 +369,7 @@ main(void)
 	    TEST(test_result_of_an_abandoned_attempt_is_a_miss),
 	    TEST(test_restored_target_gets_no_hints),
 	    TEST(test_hint_outlasts_an_outage_during_the_check),
+	    TEST(test_only_hints_after_an_outage_are_logged),
 	    TEST(test_handoff_is_idle_without_synced_zones),
 	};
 

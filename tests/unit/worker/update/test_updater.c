@@ -4,16 +4,18 @@
 #include "worker/update/updater.h"
 
 #include "update_rig.h"
+#include "worker/update/subrequest.h"
 
 #define UPDATES_MAX 8
 #define DEADLINE_US TIMEOUT_US
 #define LAG_US 1000000
+#define RECENT_WRITES 1021 /* the size of a hash table by version */
 #define GRACE_US (DEADLINE_US / 2)
 
 enum { A, B, C };
 
 /* What a client's message contains, and for which zone. */
-enum form { ADD, ADD_IF, ONLY_IF, ADD_PLAIN, EMPTY };
+enum form { ADD, ADD_IF, ONLY_IF, ADD_PLAIN, ADD_WITH_APEX, EMPTY };
 
 static struct client {
 	uint8_t buf[DNS_MSG_MAX];
@@ -68,6 +70,10 @@ submit_until(enum form form, uint64_t deadline_us)
 	}
 	if (form != ONLY_IF && form != EMPTY)
 		builder_add(&builder, MSG_UPDATE, &rr);
+	if (form == ADD_WITH_APEX) {
+		rr.owner = origin;
+		builder_add(&builder, MSG_UPDATE, &rr);
+	}
 	client->req.len = builder_end(&builder, &client->req.msg);
 	assert_true(addr_parse("192.0.2.1", 53, &conf.targets[A].addr));
 	updater_submit(updater, &client->update, &client->req,
@@ -242,6 +248,71 @@ test_read_restarts_when_a_target_returns(void **state)
 }
 
 static void
+test_sufficient_read_does_not_restart(void **state)
+{
+	(void)state;
+	served = targets_below(TARGETS);
+	submit(ADD);
+	answer_read(A, no_stamp);
+	usable = served;
+	run_after(0);
+	assert_int_equal(count_jobs(C), 0);
+}
+
+static void
+test_write_does_not_restart(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	usable = targets_only(A);
+	update = submit_and_read();
+	usable = BOTH;
+	run_after(0);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
+test_unsent_read_ends_with_its_update(void **state)
+{
+	(void)state;
+	submit_and_read();
+	answer_update(A, applied);
+	submit(ADD);
+	updater_abort(updater);
+	answer_update(B, applied);
+	assert_int_equal(count_jobs(B), 0);
+}
+
+static void
+test_read_of_our_write_starts_the_grace_period(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	key.require_confirmation = CONFIRM_AVAILABLE;
+	update = submit_and_read();
+	answer_update(A, applied);
+	answer_update(B, rejected);
+	answer_read(A, update->txn.names->stamp);
+	run_after(GRACE_US);
+	assert_true(has_rcode(update, RCODE_NOERROR));
+}
+
+static void
+test_no_other_mux_is_awaited_near_the_deadline(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	key.require_confirmation = CONFIRM_AVAILABLE;
+	update = submit_until(ADD, now_us + 1);
+	answer_read(A, stamp_of("a50"));
+	answer_read(B, no_stamp);
+	assert_int_equal(update->state, UPDATE_WRITING);
+}
+
+static void
 test_read_waits_for_the_write_in_flight(void **state)
 {
 	(void)state;
@@ -316,6 +387,33 @@ test_rejected_dry_run_gives_its_rcode(void **state)
 	assert_true(has_rcode(update, RCODE_NXRRSET));
 }
 
+static void
+test_refused_dry_run_gives_its_rcode(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	usable = targets_only(A);
+	update = submit(ADD_IF);
+	answer_read(A, no_stamp);
+	answer_update(A, refused);
+	assert_true(has_rcode(update, RCODE_REFUSED));
+}
+
+static void
+test_conflict_keeps_the_dry_runs_for_the_log(void **state)
+{
+	struct update *update = submit(ADD_IF);
+
+	(void)state;
+	answer_read(A, no_stamp);
+	answer_update(A, applied);
+	answer_read(B, stamp_of(PIN));
+	answer_update(B, rejected);
+	assert_int_equal(update->cause, STAT_SYNC_CONFLICT);
+	assert_int_equal(fanout_confirmed(&update->fanout), targets_only(A));
+}
+
 /* Writes */
 
 static void
@@ -375,6 +473,55 @@ test_write_waits_at_max_records(void **state)
 	assert_int_equal(count_jobs(A), 1);
 }
 
+static void
+test_request_needs_a_free_slot(void **state)
+{
+	const struct updater_setup setup = {.conf = &conf};
+	struct subrequest_pool pool = {.setup = NULL};
+	struct update *update = submit(ADD);
+
+	(void)state;
+	assert_true(subrequest_pool_init(&pool, &setup));
+	pool.free[B] = NULL;
+	assert_true(subrequest_is_available(&pool, update, A));
+	assert_false(subrequest_is_available(&pool, update, B));
+	subrequest_pool_free(&pool);
+}
+
+static void
+test_cause_of_a_missing_quorum(void **state)
+{
+	(void)state;
+	usable = targets_only(A);
+	key.require_confirmation = 2;
+	assert_int_equal(submit(ADD)->cause, STAT_TOO_FEW_TARGETS);
+	key.require_confirmation = CONFIRM_ALL;
+	assert_int_equal(submit(ADD)->cause, STAT_TARGET_DOWN);
+	usable = TARGETS_EMPTY;
+	assert_int_equal(submit(ADD)->cause, STAT_TOO_FEW_TARGETS);
+}
+
+static bool
+is_silent(enum conf_unconfirmed unconfirmed, struct outcome outcome)
+{
+	struct update *update;
+
+	key.unconfirmed = unconfirmed;
+	update = submit(ADD_PLAIN);
+	answer_update(A, outcome);
+	return update->is_silent;
+}
+
+static void
+test_only_a_failure_is_silent_and_only_if_configured(void **state)
+{
+	(void)state;
+	usable = targets_only(A);
+	assert_false(is_silent(UNCONFIRMED_SERVFAIL, timed_out));
+	assert_false(is_silent(UNCONFIRMED_SILENT, refused));
+	assert_true(is_silent(UNCONFIRMED_SILENT, timed_out));
+}
+
 /* Half of the rig's eight slots may wait for B. */
 static void
 test_silent_target_does_not_fill_the_slots(void **state)
@@ -408,6 +555,25 @@ test_silent_target_does_not_fill_the_slots(void **state)
 	answer_update(A, applied);
 	run_after(0);
 	assert_int_equal(ncancelled, 2);
+}
+
+static void
+test_undecided_update_is_not_cancelled(void **state)
+{
+	struct update *update = submit(ADD_PLAIN);
+	size_t i;
+
+	(void)state;
+	may_cancel = true;
+	answer_update(A, timed_out);
+	for (i = 0; i < 5; i++) {
+		host.data[1]++;
+		submit(ADD_PLAIN);
+		answer_update(A, applied);
+	}
+	run_after(GRACE_US);
+	assert_int_equal(ncancelled, 1);
+	assert_false(update->is_cancelled);
 }
 
 /* Misses and hints */
@@ -485,6 +651,20 @@ test_write_that_a_read_confirms_leaves_no_hint(void **state)
 }
 
 static void
+test_duplicated_write_is_missed_by_a_target_that_is_down(void **state)
+{
+	struct update *update;
+
+	(void)state;
+	usable = targets_only(A);
+	update = submit_and_read();
+	answer_update(A, rejected);
+	answer_read(A, update->txn.names->stamp);
+	assert_true(has_rcode(update, RCODE_NOERROR));
+	assert_false(is_in_sync(B));
+}
+
+static void
 test_target_with_a_hint_needs_no_pass(void **state)
 {
 	struct stamp written = submit_and_read()->txn.names->stamp;
@@ -521,7 +701,9 @@ test_lagging_target_needs_no_pass(void **state)
 		answer_update(B, applied);
 		run_after(row->age_us);
 		update = submit(ADD);
-		answer_read(A, row->is_ours ? written : stamp_of("a50"));
+		if (!row->is_ours)
+			written.versions[0] += 2 * RECENT_WRITES;
+		answer_read(A, written);
 		answer_read(B, no_stamp);
 		check_row_int(row->name, update->fanout.sent, targets_only(A));
 		answer_update(A, applied);
@@ -665,6 +847,14 @@ test_update_without_names_is_no_retry(void **state)
 }
 
 static void
+test_retry_with_two_names_is_coalesced(void **state)
+{
+	(void)state;
+	submit(ADD_WITH_APEX);
+	assert_int_equal(submit(ADD_WITH_APEX)->state, UPDATE_COALESCED);
+}
+
+static void
 test_retry_does_not_expire_before_its_original(void **state)
 {
 	struct update *original = submit(ADD);
@@ -689,16 +879,26 @@ main(void)
 	    TEST(test_second_read_ends_at_the_deadline),
 	    TEST(test_slow_dry_run_does_not_hide_a_version),
 	    TEST(test_read_restarts_when_a_target_returns),
+	    TEST(test_sufficient_read_does_not_restart),
+	    TEST(test_write_does_not_restart),
+	    TEST(test_unsent_read_ends_with_its_update),
+	    TEST(test_read_of_our_write_starts_the_grace_period),
+	    TEST(test_no_other_mux_is_awaited_near_the_deadline),
 	    TEST(test_read_waits_for_the_write_in_flight),
 	    TEST(test_write_continues_after_the_response),
 	    TEST(test_superseded_write_confirms_nothing),
 	    TEST(test_unsent_write_is_dropped_if_its_target_goes_down),
 	    TEST(test_write_waits_at_max_records),
+	    TEST(test_request_needs_a_free_slot),
+	    TEST(test_cause_of_a_missing_quorum),
+	    TEST(test_only_a_failure_is_silent_and_only_if_configured),
 	    TEST(test_silent_target_does_not_fill_the_slots),
+	    TEST(test_undecided_update_is_not_cancelled),
 	    TEST(test_results_that_need_a_pass),
 	    TEST(test_late_refusal_is_reported_at_once),
 	    TEST(test_prerequisites_alone_are_not_missed),
 	    TEST(test_write_that_a_read_confirms_leaves_no_hint),
+	    TEST(test_duplicated_write_is_missed_by_a_target_that_is_down),
 	    TEST(test_target_with_a_hint_needs_no_pass),
 	    TEST(test_lagging_target_needs_no_pass),
 	    TEST(test_hints_keep_the_order_of_a_name),
@@ -706,12 +906,15 @@ main(void)
 	    TEST(test_version_is_remembered_after_a_retry),
 	    TEST(test_retry_of_a_decided_update_is_forwarded),
 	    TEST(test_update_without_names_is_no_retry),
+	    TEST(test_retry_with_two_names_is_coalesced),
 	    TEST(test_retry_does_not_expire_before_its_original),
 	    TEST(test_first_read_outlasts_the_deadline),
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
 	    TEST(test_read_waits_for_a_target_without_a_pin),
 	    TEST(test_read_notes_the_slow_targets),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
+	    TEST(test_refused_dry_run_gives_its_rcode),
+	    TEST(test_conflict_keeps_the_dry_runs_for_the_log),
 	    TEST(test_lagging_holder_does_not_hide_a_hinted_version),
 	    TEST(test_update_waits_for_a_lagging_holder),
 	    TEST(test_refused_version_is_not_remembered),
