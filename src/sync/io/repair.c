@@ -405,8 +405,10 @@ write_one(
 	int rcode = prepare_cname(repair, name, rrset);
 
 	/*
-	 * Raise only this RRset's version, since the repair may end here. If
-	 * the stamp is full, the version follows in the name's last message.
+	 * Raise only this RRset's version; in a full stamp, it follows with the
+	 * last message. Suppose that the repair ends here: with the whole
+	 * stamp, the target would claim RRsets that it lacks.
+	 * Test: test_repair_of_a_name, "stamp refused".
 	 */
 	(void)version_raise(&stamp, rrset->type,
 	    version_of(&write_of(repair, name)->stamp, rrset->type));

@@ -39,7 +39,7 @@ rank(const struct sync_status *status)
 	case SYNC_UNVERIFIED:
 		/*
 		 * Prefer a target that was once in sync, since a new one may be
-		 * empty, and then the one with the oldest miss.
+		 * empty. Then prefer the longest time without a miss.
 		 */
 		if (status->verified_s == 0)
 			return RANK_NEVER_VERIFIED + status->missed_us;

@@ -191,7 +191,7 @@ is_left_to_sync(const struct update *update, enum counter anomaly)
 {
 	if (update->zone == NULL)
 		return false;
-	/* A failed guard is no cause for a warning, unlike a refusal. */
+	/* Warn of a refusal, but not of a guard that a pass may have broken. */
 	if (anomaly == STAT_RCODE_MISMATCH)
 		return update->rcode == RCODE_NOERROR &&
 		       targets_is_empty(

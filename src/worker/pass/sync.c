@@ -334,7 +334,10 @@ run_pass(struct sync_zone *zone)
 		omit_pass(zone, pass.start_us);
 		return;
 	}
-	/* Drop the digest, which would also match after an unseen edit. */
+	/*
+	 * Drop the digest. If this pass finds an edit that kept the serial, the
+	 * digest would bring "in sync" back.
+	 */
 	zone->cached->compared_us = 0;
 	zone->cached->digest = FLOOR_CACHE_NO_DIGEST;
 	schedule_begin_pass(

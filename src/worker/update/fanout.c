@@ -75,7 +75,10 @@ fanout_due_us(const struct fanout *fanout)
 	 */
 	if (targets_count(confirmed | fanout->awaited) < fanout->required)
 		return fanout->deadline_us;
-	/* Wait for a required target until its own timeout. */
+	/*
+	 * Wait for a required target beyond the deadline, since it may be about
+	 * to apply the update.
+	 */
 	if (targets_count(confirmed) < fanout->required)
 		return MONO_NEVER;
 	/* Wait for the others only as long as the client does. */

@@ -46,7 +46,7 @@ reserve_entries(struct name_table *table, struct update *update)
 {
 	size_t wanted = update_count_records(&update->req->msg);
 
-	/* Shares keep one key from starving others, so a sole key has none. */
+	/* Do not limit a sole key, which has no other key to starve. */
 	if (table->conf->nclients == 1)
 		return true;
 	if (!share_allows(table->key_entries[update->key], wanted,

@@ -197,7 +197,10 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 		if (!txn_build_update(
 			&update->txn, t, message->buf, &message->parsed)) {
 			target->progress = PROGRESS_DONE;
-			/* Refuse it: several messages would not be atomic. */
+			/*
+			 * Refuse an update that is too large with its guards,
+			 * since several messages would not be atomic.
+			 */
 			update->cause = STAT_SYNC_TOO_LARGE;
 			fanout_store(&update->fanout, t, &too_large);
 			return;

@@ -130,8 +130,8 @@ report_misses(const struct update *update)
 	if (update->zone == NULL)
 		return;
 	/*
-	 * Copies may differ even if none has confirmed. Different RCODEs reveal
-	 * an edit or a refusal, and a write that timed out may be applied.
+	 * Withdraw "in sync" even if no target has confirmed. Different RCODEs
+	 * reveal an edit or a refusal, and a timeout may hide a write.
 	 */
 	if (!targets_is_empty(update->applied) ||
 	    fanout_is_divergent(&update->fanout))
@@ -461,7 +461,10 @@ updater_submit(struct updater *updater, struct update *update,
 	fanout_init(&update->fanout, updater->setup.conf, req, deadline_us);
 	TAILQ_INSERT_TAIL(&updater->updates, update, link);
 	error = name_table_add(&updater->names, update);
-	/* Coalesce only an update that is in the queues of all its names. */
+	/*
+	 * Do not coalesce if the table of names was full, since an update in
+	 * between could then go unnoticed.
+	 */
 	if (error == STAT_NO_CAUSE)
 		original = name_table_find_original(update);
 	if (original == NULL) {
@@ -690,7 +693,10 @@ read_due_us(const struct updater *updater, struct update *update)
 	if (update->txn.attempts == 0)
 		return update->grace_end_us;
 	/*
-	 * So does a target that has rejected our write: it is probably newer.
+	 * Wait as long for a target that has rejected our write. Suppose that
+	 * it has a newer version, and responds after the deadline. The update
+	 * would build on outdated records.
+	 * Test: test_late_read_waits_for_the_target_whose_guard_has_failed.
 	 */
 	if (targets_overlap(pending, rejecting))
 		return update->grace_end_us;
