@@ -67,8 +67,9 @@ build_in()
 		autoreconf -fi
 	fi
 	mkdir -p "$dir"
-	if [ ! -f "$dir/Makefile" ] || [ configure -nt "$dir/Makefile" ]
-	then
+	# configure must see the packages that were installed for a later step.
+	if [ ! -f "$dir/Makefile" ] || [ configure -nt "$dir/Makefile" ] ||
+	    [ /var/lib/dpkg/status -nt "$dir/Makefile" ]; then
 		(cd "$dir" && ../configure -q --enable-werror CC="$compiler" \
 		    --sysconfdir=/etc --localstatedir=/var \
 		    --runstatedir=/run "$@")
