@@ -656,7 +656,10 @@ esac
 mkdir -p "$logs"
 case ${1-} in
 --foreign) exec sh tests/foreign.sh "${2-}" ;;
---fuzz) install_all && exec sh tests/fuzz/run.sh "${2:-60}" ;;
+--fuzz)
+	install_all
+	exec sh tests/fuzz/run.sh "${2:-60}"
+	;;
 --coverage)
 	sh tests/install.sh build unit coverage
 	coverage
