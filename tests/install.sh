@@ -9,6 +9,7 @@
 
 set -eu
 umask 022 # the demo has a stricter one, which apt-get would inherit
+unset PYTHONPYCACHEPREFIX # or the bytecode of packages goes to build-check/
 PATH=$PATH:/usr/sbin:/sbin
 
 # Each line has a set, a Debian package, and the ways to detect it: a command,
