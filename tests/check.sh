@@ -510,7 +510,7 @@ coverage()
 	mkdir -p "$logs/coverage"
 	gcovr --filter src/ --exclude-branches-by-pattern '\s*assert\(.*' \
 	    --html-details "$logs/coverage/index.html" --print-summary \
-	    build-cov
+	    build-cov/src build-cov/tests
 	info "each file and line: build-check/coverage/index.html"
 }
 
