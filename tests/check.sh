@@ -147,7 +147,7 @@ no_namespaces='no permission to create hosts from namespaces (CAP_SYS_ADMIN)'
 # "set -e" has no effect within steps, so they chain commands with &&.
 step_build()
 {
-	build_in build-gcc gcc
+	build_in build-gcc gcc CFLAGS='-g1 -O2'
 }
 
 step_unit()
@@ -255,11 +255,13 @@ step_lint()
 
 optional='(slow or large_package)'
 
-# A single process fills the bytecode cache, or each worker would do so.
+# A single process fills the bytecode cache, or each worker would do so.  These
+# tests wait more than the others, so more of them run at a time.
 step_e2e_core()
 {
 	step_build && pytests build-gcc tests/e2e -n 0 -q --collect-only &&
-	    pytests build-gcc tests/e2e -m "core and not $optional"
+	    pytests build-gcc tests/e2e -m "core and not $optional" \
+		-n $((5 * jobs))
 }
 
 step_e2e()
