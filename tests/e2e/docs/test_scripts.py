@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""README's two commands on a system where they cannot install packages.
-tests/clean.sh runs them where they can."""
+"""The scripts that README names, with stubs for packages and test steps.
+tests/clean.sh runs them as they are."""
+import re
 import shutil
 import subprocess
 
@@ -8,7 +9,8 @@ import pytest
 
 from mux import ROOT, START_LIMIT
 
-BASE_UTILITIES = "sh awk date dirname echo fold grep mkdir sed xargs".split()
+BASE_UTILITIES = """sh awk cat cut date dirname echo fold grep mkdir sed sleep
+    sort tail timeout tr xargs""".split()
 WITHOUT_SUDO = {"dpkg": "", "apt-get": "", "id": "echo 1000", "sudo": "exit 1"}
 
 
@@ -33,6 +35,16 @@ def fixture_run(tmp_path):
     return run
 
 
+def override(script, functions):
+    """Replaces the bodies of shell functions: {name pattern: command}."""
+    text = script.read_text()
+    for name, command in functions.items():
+        text, count = re.subn(rf"(?m)^{name}\(\)\n[{{(]\n",
+                              rf"\g<0>{command}; return\n", text)
+        assert count > 0, name
+    script.write_text(text)
+
+
 @pytest.mark.parametrize("script", ["check.sh", "demo.sh", "clean.sh"])
 def test_help_succeeds(run, script):
     done = run(f"{script} --help")
@@ -55,7 +67,33 @@ def test_step_requires_only_its_own_packages(run):
     assert not missing & {"sqlite3", "shellcheck", "jq", "valgrind", "lintian"}
 
 
-def test_core_requires_no_other_servers_or_clients(run):
+def test_core_requires_no_other_servers_or_clients(run, tmp_path):
+    # Hide the servers that this host has.
+    override(tmp_path / "tests/install.sh", {"is_detected": "false",
+                                             "is_available": "true"})
     missing = set(run("check.sh").stderr.split())
-    assert "libldns-dev" in missing
-    assert not missing & {"jq", "ddclient", "shellcheck", "cppcheck", "lintian"}
+    assert {"kea-dhcp-ddns-server", "pdns-server", "bind9", "knot"} <= missing
+    assert not missing & {"postgresql", "keepalived", "isc-dhcp-server",
+                          "ddclient", "yadifa", "jq", "shellcheck", "cppcheck",
+                          "lintian"}
+
+
+@pytest.mark.parametrize("option, failing, last", [
+    ("", "build", "build"), ("", "unit", "e2e-core"),
+    ("--full", "build", "build"), ("--full", "unit", "analyse"),
+    ("--full", "analyse", "analyse"), ("--release", "musl", "faults")])
+def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
+    override(tmp_path / "tests/check.sh", {
+        r"(install_for|step_\w+)": "true", f"step_{failing}": "false"})
+    done = run(f"check.sh {option}")
+    steps = re.findall(r"(?m)^(\S+) +(?:ok|FAILED) ", done.stdout)
+    assert (done.returncode, steps[-1]) == (1, last)
+    assert done.stdout.endswith(
+        f"\n{len(steps) - 1} passed, 1 failed, 0 skipped\n")
+
+
+def test_time_limit_ends_a_program_and_its_children(run):
+    """A child that survived would keep the output open, and run() waiting."""
+    done = run("timeout.sh 1 hang",
+               {"hang": f"trap '' TERM; sleep {2 * START_LIMIT} & wait"})
+    assert done.returncode != 0 and "time limit" in done.stdout
