@@ -40,20 +40,15 @@ struct run {
 	bool is_refused;
 };
 
-/* Audits a change, and prints a removal. */
+/* Audits a change. confirm() has already printed it. */
 static void
-report_change(const struct repair *repair, const struct rr *rr, bool is_added,
+audit_change(const struct repair *repair, const struct rr *rr, bool is_added,
     bool is_certain)
 {
 	struct rr change = *rr;
 
 	change.class = is_added ? CLASS_IN : CLASS_NONE;
 	sync_audit_record(repair->session, repair->target, &change, is_certain);
-	if (is_added)
-		return;
-	printf("; %s: ", repair->session->conf->targets[repair->target].name);
-	differences_print_rr(
-	    is_certain ? "removed: " : "possibly removed: ", rr);
 }
 
 /* The cursor returns to the start, so that the next line overwrites this. */
@@ -107,7 +102,7 @@ remove_invalid(struct run *run, struct repair *repair, struct diff_name *name)
 			    rcode_text((unsigned)rcode));
 		diff_record_read(record, &rr);
 		if (rcode == RCODE_NOERROR || rcode == SESSION_FAILED)
-			report_change(
+			audit_change(
 			    repair, &rr, false, rcode == RCODE_NOERROR);
 		if (rcode != RCODE_NOERROR)
 			return;
@@ -126,7 +121,7 @@ write_target(struct run *run, size_t target)
 	    .diff = &run->diff,
 	    .target = target,
 	    .kind = run->plan.is_synced ? REPAIR_RECORDS : REPAIR_PLAIN,
-	    .changed = report_change,
+	    .changed = audit_change,
 	    .progress = print_progress,
 	    .arg = run};
 	struct diff_name *names = run->diff.names;

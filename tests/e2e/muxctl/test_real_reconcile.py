@@ -143,7 +143,7 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
     plan = site.sync(source, "--dry-run", status=1).stdout
     assert site.everything() == before
     output = site.resolve(source)
-    assert output.startswith(plan)
+    assert output == plan + VERIFIED
     for line in lost:
         assert f"update delete {line}\n" in plan.replace(" IN ", " ")
     assert ("_ddns-mux" in str(site.everything())) == is_synced
@@ -202,7 +202,8 @@ def test_one_name_is_synced_without_a_daemon(make_site):
     site.daemon.stop()
     site.edit("bind", "add a 60 A 192.0.2.1", "add b 60 A 192.0.2.2")
     done = site.sync("pdns", "--name", f"A.{site.zone}", "--yes")
-    assert f"; bind: removed: a.{site.zone} 60 IN A 192.0.2.1\n" in done.stdout
+    assert re.findall(r".*192\.0\.2\.1", done.stdout) == [
+        f"update delete a.{site.zone} 60 IN A 192.0.2.1"]
     assert f"b.{site.zone}" not in done.stdout and done.stderr == ""
     assert site.data("bind") - site.data("pdns") == {
         f"b.{site.zone} 60 A 192.0.2.2"}
@@ -247,7 +248,7 @@ def test_invalid_stamps_and_junk_are_removed(make_site, source):
                   "add x.y._ddns-mux 1 TXT junk2", "add _ddns-mux 1 PTR junk.",
                   f"add {site.stamp_owner('a')} 1 {stamp}")
     site.expect("malformed")
-    assert "removed: x.y._ddns-mux" in site.resolve(source)
+    assert "invalid: x.y._ddns-mux" in site.resolve(source)
     assert "junk" not in str(site.everything())
     assert site.update("add a 60 A 192.0.2.1") == "NOERROR"
 
