@@ -62,6 +62,7 @@ static const char style[] =
     ".mark, .legend svg { width: 1.1em; height: 1.1em; margin-right: .4em;\n"
     "  vertical-align: -.17em }\n"
     ".s0, .s5 { color: var(--soft); fill: var(--soft) }\n"
+    "rect.s0 { opacity: .15 }\n"
     ".s1 { color: var(--ok); fill: var(--ok) }\n"
     ".s2, .degraded .s3 { color: var(--warn); fill: var(--warn) }\n"
     ".s3 { color: var(--refusing); fill: var(--refusing) }\n"
@@ -109,10 +110,10 @@ static const char style[] =
 /* A column of charts. Its time axis has four ticks. */
 static const struct {
 	const char *heading, *unit;
-	unsigned unit_s, tick_max; /* tick_max is in units */
+	unsigned tick; /* units between two ticks */
 } columns[HISTORY_SPANS] = {
-    [HISTORY_HOUR] = {"Last hour", "min", 60, 15},
-    [HISTORY_DAY] = {"Last 24 hours", "h", 3600, 6},
+    [HISTORY_HOUR] = {"Last hour", "min", 15},
+    [HISTORY_DAY] = {"Last 24 hours", "h", 6},
 };
 
 /* Prints text with HTML metacharacters escaped. */
@@ -195,8 +196,8 @@ static void
 put_stale_warning(FILE *out, const char *nonce, uint64_t now_s)
 {
 	fprintf(out,
-	    "<p id='stale' hidden=''>This page is no longer being updated: "
-	    "check that ddns-mux is running, and this computer's clock.</p>\n"
+	    "<p id='stale' hidden=''>This page is no longer being updated. "
+	    "Check that ddns-mux is running.</p>\n"
 	    "<script nonce='%s'>if (Date.now() / 1000 > %llu) {\n"
 	    "  document.getElementById('stale').hidden = false;\n"
 	    "  document.title = 'outdated: ' + document.title }</script>\n",
@@ -288,19 +289,10 @@ put_problems(FILE *out, const struct problem_list *problems)
 	fputs("</aside>\n", out);
 }
 
-/* Returns the units between two ticks of a time axis. After a start, the axis
- * is only as long as necessary, so that the charts are not mostly blank. */
-static unsigned
-tick_units(enum history_span span, uint64_t now_s)
-{
-	return (unsigned)mono_min(
-	    now_s / 4 / columns[span].unit_s + 1, columns[span].tick_max);
-}
-
 static void
-put_axis(FILE *out, enum history_span span, uint64_t now_s)
+put_axis(FILE *out, enum history_span span)
 {
-	unsigned tick = tick_units(span, now_s), i;
+	unsigned tick = columns[span].tick, i;
 
 	fprintf(out, "<p class='axis'><span>%u %s ago</span>", 4 * tick,
 	    columns[span].unit);
@@ -312,12 +304,11 @@ put_axis(FILE *out, enum history_span span, uint64_t now_s)
 /* Prints a row of the grid of charts. */
 static void
 put_line_charts(FILE *out, const char *label,
-    const struct history *const *lines, size_t count,
-    const struct svg_window window[HISTORY_SPANS], svg_value *value)
+    const struct history *const *lines, size_t count, svg_value *value)
 {
 	fprintf(out, "<p class='label'>%s</p>\n", label);
-	svg_line_chart(out, lines, count, window[HISTORY_HOUR], value);
-	svg_line_chart(out, lines, count, window[HISTORY_DAY], value);
+	svg_line_chart(out, lines, count, HISTORY_HOUR, value);
+	svg_line_chart(out, lines, count, HISTORY_DAY, value);
 }
 
 /* Prints a grid of three columns: label, last hour, last day. Target names
@@ -327,38 +318,26 @@ put_charts(FILE *out, const struct status_page *page, const struct conf *conf,
     const struct health *health)
 {
 	const struct history *lines[1 + CONF_TARGETS_MAX] = {&page->clients};
-	uint64_t now_s = page->clients.sampled_s;
-	struct svg_window window[HISTORY_SPANS];
-	enum history_span span;
 	size_t i;
 
-	fputs("<section><p></p>", out);
-	for (span = HISTORY_HOUR; span < HISTORY_SPANS; span++) {
-		window[span].span = span;
-		window[span].first =
-		    HISTORY_POINTS - HISTORY_POINTS * tick_units(span, now_s) /
-					 columns[span].tick_max;
-		fprintf(out, "<h2>%s <span class='soft'>%s</span></h2>\n",
-		    columns[span].heading,
-		    window[span].first > 0 ? "(since the start)" : "");
-	}
+	fprintf(out, "<section><p></p><h2>%s</h2><h2>%s</h2>\n",
+	    columns[HISTORY_HOUR].heading, columns[HISTORY_DAY].heading);
 	for (i = 0; i < conf->ntargets; i++) {
 		lines[i + 1] = &health->targets[i].history;
 		fprintf(
 		    out, "<p class='label'>%s</p>\n", conf->targets[i].name);
-		svg_state_timeline(out, lines[i + 1], window[HISTORY_HOUR]);
-		svg_state_timeline(out, lines[i + 1], window[HISTORY_DAY]);
+		svg_state_timeline(out, lines[i + 1], HISTORY_HOUR);
+		svg_state_timeline(out, lines[i + 1], HISTORY_DAY);
 	}
 	fputs("<p class='legend soft'>", out);
 	svg_legend(out);
-	fputs("<span>blank: no data</span></p>\n", out);
+	fputs("</p>\n", out);
+	put_line_charts(out, "Updates per minute", lines, 1, svg_updates);
 	put_line_charts(
-	    out, "Updates per minute", lines, 1, window, svg_updates);
-	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets,
-	    window, svg_latency);
+	    out, "Mean latency (ms)", lines, 1 + conf->ntargets, svg_latency);
 	fputs("<p class='label'></p>\n", out);
-	put_axis(out, HISTORY_HOUR, now_s);
-	put_axis(out, HISTORY_DAY, now_s);
+	put_axis(out, HISTORY_HOUR);
+	put_axis(out, HISTORY_DAY);
 	fputs("<p class='legend'>", out);
 	for (i = 0; i <= conf->ntargets; i++)
 		fprintf(out, "<span class='c%u'>&#9679; %s</span>\n",
@@ -397,6 +376,25 @@ status_page_print(FILE *out, const struct status_page *page,
 	fputs("</body></html>\n", out);
 }
 
+/* Returns a target's state for its timeline. It is unknown if its zones only
+ * await a comparison, as they do after each start. */
+static enum target_state
+charted_state(const struct supervisor *supervisor, size_t target)
+{
+	const struct generation *generation = supervisor->current;
+	enum target_state state = supervisor->health.targets[target].state;
+	size_t i;
+
+	for (i = 0; i < generation->nzones; i++) {
+		const struct metrics_zone *synced = &generation->zones[i];
+
+		if (synced->target == target && synced->state != SYNC_IN_SYNC &&
+		    !health_awaits_first_pass(&supervisor->health, synced))
+			return state;
+	}
+	return state == TARGET_OUT_OF_SYNC ? TARGET_CHECKING : state;
+}
+
 void
 status_page_tick(struct status_page *page, struct supervisor *supervisor)
 {
@@ -433,7 +431,7 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	now_s = status.uptime_s + 1;
 	for (i = 0; i < conf->ntargets; i++)
 		history_sample(&health->targets[i].history, now_s,
-		    (uint8_t)health->targets[i].state,
+		    (uint8_t)charted_state(supervisor, i),
 		    sum->targets[i].responses);
 	history_sample(&page->clients, now_s, 0, sum->worker.responses);
 	out = out_file_begin(conf->status_page);

@@ -8,10 +8,17 @@
 #define COLOURS 5
 #define RATE_MIN_S 10
 
+static const char *
+state_label(unsigned state)
+{
+	return state == TARGET_CHECKING ? "unknown" : health_state_name(state);
+}
+
 static void
 put_bar(FILE *out, unsigned state, unsigned x, unsigned width)
 {
-	static const unsigned heights[] = {[TARGET_UP] = 4,
+	static const unsigned heights[] = {[TARGET_CHECKING] = BAND_HEIGHT,
+	    [TARGET_UP] = 4,
 	    [TARGET_OUT_OF_SYNC] = 7,
 	    [TARGET_REFUSING] = 11,
 	    [TARGET_DOWN] = BAND_HEIGHT,
@@ -21,7 +28,7 @@ put_bar(FILE *out, unsigned state, unsigned x, unsigned width)
 	    "<rect class='s%u' x='%u' y='%u' width='%u' height='%u'>"
 	    "<title>%s</title></rect>",
 	    state, x, BAND_HEIGHT - heights[state], width, heights[state],
-	    health_state_name(state));
+	    state_label(state));
 }
 
 void
@@ -29,33 +36,32 @@ svg_legend(FILE *out)
 {
 	unsigned state;
 
-	for (state = TARGET_UP; state <= TARGET_DISABLED; state++) {
+	for (state = TARGET_CHECKING; state <= TARGET_DISABLED; state++) {
 		fprintf(out, "<span><svg viewBox='0 0 %d %d'>", BAND_HEIGHT,
 		    BAND_HEIGHT);
 		put_bar(out, state, 0, BAND_HEIGHT);
-		fprintf(out, "</svg>%s</span>\n", health_state_name(state));
+		fprintf(out, "</svg>%s</span>\n", state_label(state));
 	}
 }
 
 void
 svg_state_timeline(
-    FILE *out, const struct history *history, struct svg_window window)
+    FILE *out, const struct history *history, enum history_span span)
 {
 	unsigned i, first, state;
 
 	fprintf(out,
-	    "<svg class='band' viewBox='%u 0 %u 16' "
+	    "<svg class='band' viewBox='0 0 %d 16' "
 	    "preserveAspectRatio='none'>",
-	    window.first, HISTORY_POINTS - window.first);
-	for (first = window.first; first < HISTORY_POINTS; first = i) {
-		state = history_point(history, window.span, first)->state;
+	    HISTORY_POINTS);
+	for (first = 0; first < HISTORY_POINTS; first = i) {
+		state = history_point(history, span, first)->state;
 		for (i = first + 1;
 		     i < HISTORY_POINTS &&
-		     history_point(history, window.span, i)->state == state;
+		     history_point(history, span, i)->state == state;
 		     i++)
 			continue;
-		if (state != TARGET_CHECKING)
-			put_bar(out, state, first, i - first);
+		put_bar(out, state, first, i - first);
 	}
 	fputs("</svg>\n", out);
 }
@@ -82,16 +88,16 @@ svg_latency(const struct history_point *point)
 /* Returns the smallest of 1, 2, 3, 5, 10, ... that covers all points. */
 static double
 find_scale(const struct history *const *lines, size_t count,
-    struct svg_window window, svg_value *value)
+    enum history_span span, svg_value *value)
 {
 	static const double steps[] = {2, 1.5, 5 / 3.0, 2};
 	double scale = 1;
 	unsigned i, step = 0;
 
 	while (count-- > 0) {
-		for (i = window.first; i < HISTORY_POINTS; i++) {
-			while (value(history_point(
-				   lines[count], window.span, i)) > scale)
+		for (i = 0; i < HISTORY_POINTS; i++) {
+			while (
+			    value(history_point(lines[count], span, i)) > scale)
 				scale *= steps[step++ % 4];
 		}
 	}
@@ -101,22 +107,22 @@ find_scale(const struct history *const *lines, size_t count,
 /* Prints a line with a dot at the end of each piece, so that a piece of only
  * one point is visible. */
 static void
-put_line(FILE *out, const struct history *history, struct svg_window window,
+put_line(FILE *out, const struct history *history, enum history_span span,
     svg_value *value, double scale)
 {
 	double v[HISTORY_POINTS];
 	unsigned i;
 
 	fputs("<path d='", out);
-	for (i = window.first; i < HISTORY_POINTS; i++) {
-		v[i] = value(history_point(history, window.span, i)) / scale;
+	for (i = 0; i < HISTORY_POINTS; i++) {
+		v[i] = value(history_point(history, span, i)) / scale;
 		if (v[i] >= 0)
 			fprintf(out, "%c%u.5 %.1f",
-			    i > window.first && v[i - 1] >= 0 ? 'L' : 'M', i,
+			    i > 0 && v[i - 1] >= 0 ? 'L' : 'M', i,
 			    CURVE_HEIGHT * (1 - v[i]));
 	}
 	fputs("'/><path class='dots' d='", out);
-	for (i = window.first; i < HISTORY_POINTS; i++) {
+	for (i = 0; i < HISTORY_POINTS; i++) {
 		if (v[i] >= 0 && (i == HISTORY_POINTS - 1 || v[i + 1] < 0))
 			fprintf(
 			    out, "M%u.5 %.1fh0", i, CURVE_HEIGHT * (1 - v[i]));
@@ -126,17 +132,17 @@ put_line(FILE *out, const struct history *history, struct svg_window window,
 
 void
 svg_line_chart(FILE *out, const struct history *const *lines, size_t count,
-    struct svg_window window, svg_value *value)
+    enum history_span span, svg_value *value)
 {
-	double scale = find_scale(lines, count, window, value);
+	double scale = find_scale(lines, count, span, value);
 
 	fprintf(out,
 	    "<figure><b>%.0f</b><b>0</b>"
-	    "<svg viewBox='%u 0 %u %d' preserveAspectRatio='none'>",
-	    scale, window.first, HISTORY_POINTS - window.first, CURVE_HEIGHT);
+	    "<svg viewBox='0 0 %d %d' preserveAspectRatio='none'>",
+	    scale, HISTORY_POINTS, CURVE_HEIGHT);
 	while (count-- > 0) {
 		fprintf(out, "<g class='c%u'>", svg_colour(count));
-		put_line(out, lines[count], window, value, scale);
+		put_line(out, lines[count], span, value, scale);
 		fputs("</g>", out);
 	}
 	fputs("</svg></figure>\n", out);

@@ -11,12 +11,6 @@
 
 #include "parent/metrics/history.h"
 
-/* The part of a history that a chart shows. */
-struct svg_window {
-	enum history_span span;
-	unsigned first; /* the oldest point; the window ends with the newest */
-};
-
 /* Returns the value to plot for a point, or a negative value for no data. */
 typedef double svg_value(const struct history_point *point);
 
@@ -25,15 +19,16 @@ svg_value svg_updates;
 /* Returns a point's mean latency in ms, or -1 if it has no responses. */
 svg_value svg_latency;
 
-/* Prints a timeline of target states; taller bars are more severe. */
+/* Prints a timeline of target states; taller bars are more severe. Time
+ * without a known state is shaded. */
 void svg_state_timeline(
-    FILE *out, const struct history *history, struct svg_window window);
+    FILE *out, const struct history *history, enum history_span span);
 /* Prints the legend for svg_state_timeline(), as a span element per state. */
 void svg_legend(FILE *out);
 /* Prints an automatically scaled chart with count lines. Line i has the CSS
  * class "c" followed by svg_colour(i). */
 void svg_line_chart(FILE *out, const struct history *const *lines, size_t count,
-    struct svg_window window, svg_value *value);
+    enum history_span span, svg_value *value);
 /* Returns the number of the colour of a line in a chart. Line 0 has colour 0,
  * and the other lines cycle through 1 to 5. */
 unsigned svg_colour(size_t line);

@@ -88,13 +88,28 @@ def test_page_is_well_formed_and_escaped(page):
               for band in tree.findall("body/section/svg")]
     assert states == ["s2", "s2", "s2", "s2", "s4", "s4"]
     assert tree.find("body/section/figure//path[@class='dots']").get("d")
-    assert "4 min ago" in shown and "4 h ago" in shown
+    assert "60 min ago" in shown and "24 h ago" in shown
     table = daemon.ctl(status=1).split("\n\n")[1].splitlines()
     assert [row[0].text.split()[0] for row in tree.find(".//table")] == [
         line.split()[0] for line in table]
     assert path.stat().st_mode & 0o777 == 0o644
     daemon.stop()
     assert "<title>stopped: ddns-mux on " in path.read_text()
+
+
+def test_time_before_the_first_comparison_is_unknown(start, pair, tmp_path):
+    def timelines():
+        return [list(band.itertext()) for band in
+                xml.etree.ElementTree.parse(path).findall("body/section/svg")]
+    path = tmp_path / "index.html"
+    settings = dict(sync_zones=[kea_updates.FORWARD], control_socket=True)
+    first = start(pair, **settings)
+    first.ctl("wait")
+    first.stop()
+    start(pair, status_page=str(path), **settings)
+    wait_for(lambda: path.exists() and ["unknown"] not in timelines(),
+             "a state remains unknown", LIMIT)
+    assert timelines() == [["unknown", "up"]] * 4
 
 
 @pytest.mark.large_package
