@@ -53,6 +53,22 @@ def test_start_reload_upgrade_and_stop(host, targets):
     assert host.show("Result") == "success"
 
 
+def test_upgrade_with_a_typo_says_whether_the_daemon_runs(host, targets):
+    def upgrade():
+        host.configure(one, nonsense=1)
+        output = host.run(
+            "sh", "/run/debian/ddns-mux.postinst", "configure", "0.0")
+        host.configure(one, **listen("127.0.0.1"))
+        return output
+    one = targets("one")
+    assert "was not started; start it" in upgrade()
+    host.systemctl("start")
+    assert "is still running; restart it" in upgrade()
+    assert_serves("127.0.0.1")
+    host.systemctl("restart")
+    assert_serves("127.0.0.1")
+
+
 # The journal
 
 
