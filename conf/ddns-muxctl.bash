@@ -42,11 +42,11 @@ _ddns_muxctl()
 	--from) command=disable i=$((COMP_CWORD - 1)) ;;
 	esac
 	case $command in
-	'')
+	'' | help)
 		words='status wait stats probe disable enable
 		    log-level reload ping verify lookup compare sync genkey
-		    init export unmark
-		    -f -s -V --json --prometheus'
+		    init export unmark'
+		[[ $command ]] || words+=' help -f -s -V --json --prometheus'
 		;;
 	compare)
 		words="$(_ddns_muxctl_targets "${socket[@]}")

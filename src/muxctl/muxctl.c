@@ -3,7 +3,6 @@
  * (parent/control.h). The others run here, and need no daemon. */
 #include <errno.h>
 #include <getopt.h>
-#include <limits.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -28,6 +27,7 @@
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/sync_audit.h"
 
+#define USAGE "usage: ddns-muxctl [options] [command [arguments]]\n"
 #define OPERANDS_ANY SIZE_MAX
 #define ZONE_OPTIONS_MAX 1024
 
@@ -342,8 +342,16 @@ run_export(const struct invocation *invocation)
 
 /* The command line */
 
+/* The groups of commands in the help. */
+#define TASK_SETUP "Set up"
+#define TASK_MONITOR "Monitor"
+#define TASK_CONTROL "Control the daemon"
+#define TASK_ZONES "Maintain the zones"
+
+/* Sorted by task. */
 static const struct command {
 	const char *name;
+	const char *task;
 	const char *summary;
 	const char *synopsis; /* as in ddns-muxctl(8) */
 	const char *example;
@@ -351,64 +359,68 @@ static const struct command {
 	size_t min_operands, max_operands;
 	int (*run)(const struct invocation *invocation);
 } commands[] = {
-    {"status", "show the state of the daemon and its targets (default)",
-	"[-f file | -s socket] [--json | -v] [status]", "status -v",
-	OPT_SOCKET | OPT_JSON | OPT_VERBOSE, 0, 0, run_request},
-    {"stats", "show the counters",
-	"[-f file | -s socket] [--json | --prometheus] stats",
-	"stats --prometheus", OPT_SOCKET | OPT_JSON | OPT_PROMETHEUS, 0, 0,
-	run_request},
-    {"probe", "test whether each target can be used for its zones",
-	"[-f file] [--json] probe [target [zone]]", "probe pdns-2 example.org",
-	OPT_JSON, 0, 2, run_probe},
-    {"disable", "stop forwarding to a target",
-	"[-f file | -s socket] disable target", "disable pdns-2", OPT_SOCKET, 1,
-	1, run_request},
-    {"enable", "resume forwarding to a target",
-	"[-f file | -s socket] enable target", "enable pdns-2", OPT_SOCKET, 1,
-	1, run_request},
-    {"log-level", "set the log level: error, warning, notice, info, debug",
-	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
-	1, 1, run_request},
-    {"reload", "reload the configuration", "[-f file | -s socket] reload",
-	"reload", OPT_SOCKET, 0, 0, run_request},
-    {"verify", "make the daemon compare all synced zones now",
-	"[-f file | -s socket] verify", "verify", OPT_SOCKET, 0, 0,
-	run_request},
-    {"wait", "wait until the targets are up and in sync",
-	"[-f file | -s socket] [--json] wait\n"
-	"                   [--timeout seconds] [target]",
-	"wait --timeout 600", OPT_SOCKET | OPT_JSON | OPT_TIMEOUT, 0, 1,
-	run_request},
-    {"ping", "test whether the daemon runs, regardless of its targets",
-	"[-f file | -s socket] [--json] ping", "ping", OPT_SOCKET | OPT_JSON, 0,
-	0, run_request},
-    {"lookup", "show why a host is, or is not, in DNS",
-	"[-f file] [--json] lookup name | address", "lookup laptop", OPT_JSON,
-	1, 1, run_lookup},
-    {"compare", "print the records that differ between targets",
-	"[-f file] [--json] compare [zone] [target ...]", "compare example.org",
-	OPT_JSON, 0, OPERANDS_ANY, run_compare},
-    {"sync", "copy a zone from one target to the others",
-	"[-f file] sync [zone] --from target\n"
-	"                   [--name name] [--dry-run [--json] | --yes]",
-	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 0, 1, run_sync},
-    {"unmark", "delete the bookkeeping records from the targets",
-	"[-f file] unmark [zone] [--yes]", "unmark example.org", OPT_YES, 0, 1,
-	run_unmark},
-    {"init", "write a first configuration, with new keys",
+    {"init", TASK_SETUP, "write a first configuration, with new keys",
 	"[-f file] init --zone zone ...\n"
 	"                   [--key-file [algorithm:name:]file] target=address "
 	"...",
 	"init --zone example.org ns1=192.0.2.1 ns2=192.0.2.2",
 	OPT_ZONE | OPT_KEY_FILE, 1, OPERANDS_ANY, run_init},
-    {"export", "print the settings for powerdns, bind, knot or kea",
+    {"genkey", TASK_SETUP, "generate a TSIG key",
+	"[-f file] genkey [--write] name [algorithm]", "genkey --write acme",
+	OPT_WRITE, 1, 2, run_genkey},
+    {"export", TASK_SETUP, "print the settings for powerdns, bind, knot or kea",
 	"[-f file] export [--zone zone ...]\n"
 	"                   [--secret-file file] program [target | key]",
 	"export powerdns pdns-1", OPT_ZONE | OPT_SECRET_FILE, 1, 2, run_export},
-    {"genkey", "generate a TSIG key",
-	"[-f file] genkey [--write] name [algorithm]", "genkey --write acme",
-	OPT_WRITE, 1, 2, run_genkey},
+    {"probe", TASK_SETUP, "test whether each target can be used for its zones",
+	"[-f file] [--json] probe [target [zone]]", "probe pdns-2 example.org",
+	OPT_JSON, 0, 2, run_probe},
+    {"status", TASK_MONITOR,
+	"show the state of the daemon and its targets (default)",
+	"[-f file | -s socket] [--json | -v] [status]", "status -v",
+	OPT_SOCKET | OPT_JSON | OPT_VERBOSE, 0, 0, run_request},
+    {"lookup", TASK_MONITOR, "show why a host is, or is not, in DNS",
+	"[-f file] [--json] lookup name | address", "lookup laptop", OPT_JSON,
+	1, 1, run_lookup},
+    {"stats", TASK_MONITOR, "show the counters",
+	"[-f file | -s socket] [--json | --prometheus] stats",
+	"stats --prometheus", OPT_SOCKET | OPT_JSON | OPT_PROMETHEUS, 0, 0,
+	run_request},
+    {"wait", TASK_MONITOR, "wait until the targets are up and in sync",
+	"[-f file | -s socket] [--json] wait\n"
+	"                   [--timeout seconds] [target]",
+	"wait --timeout 600", OPT_SOCKET | OPT_JSON | OPT_TIMEOUT, 0, 1,
+	run_request},
+    {"ping", TASK_MONITOR,
+	"test whether the daemon runs, regardless of its targets",
+	"[-f file | -s socket] [--json] ping", "ping", OPT_SOCKET | OPT_JSON, 0,
+	0, run_request},
+    {"reload", TASK_CONTROL, "reload the configuration",
+	"[-f file | -s socket] reload", "reload", OPT_SOCKET, 0, 0,
+	run_request},
+    {"disable", TASK_CONTROL, "stop forwarding to a target",
+	"[-f file | -s socket] disable target", "disable pdns-2", OPT_SOCKET, 1,
+	1, run_request},
+    {"enable", TASK_CONTROL, "resume forwarding to a target",
+	"[-f file | -s socket] enable target", "enable pdns-2", OPT_SOCKET, 1,
+	1, run_request},
+    {"log-level", TASK_CONTROL,
+	"set the log level: error, warning, notice, info, debug",
+	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
+	1, 1, run_request},
+    {"compare", TASK_ZONES, "print the records that differ between targets",
+	"[-f file] [--json] compare [zone] [target ...]", "compare example.org",
+	OPT_JSON, 0, OPERANDS_ANY, run_compare},
+    {"verify", TASK_ZONES, "make the daemon compare all synced zones now",
+	"[-f file | -s socket] verify", "verify", OPT_SOCKET, 0, 0,
+	run_request},
+    {"sync", TASK_ZONES, "copy a zone from one target to the others",
+	"[-f file] sync [zone] --from target\n"
+	"                   [--name name] [--dry-run [--json] | --yes]",
+	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 0, 1, run_sync},
+    {"unmark", TASK_ZONES, "delete the bookkeeping records from the targets",
+	"[-f file] unmark [zone] [--yes]", "unmark example.org", OPT_YES, 0, 1,
+	run_unmark},
 };
 
 #define NCOMMANDS (sizeof(commands) / sizeof(commands[0]))
@@ -419,20 +431,19 @@ static const struct {
 } option_help[] = {
     {OPT_FILE, "-f file", "use this configuration file"},
     {OPT_SOCKET, "-s socket", "connect to this control socket"},
-    {OPT_VERBOSE, "-v", "status: list every synced zone"},
-    {OPT_JSON, "--json", "read-only commands: print JSON"},
-    {OPT_PROMETHEUS, "--prometheus", "stats: print Prometheus metrics"},
-    {OPT_TIMEOUT, "--timeout seconds", "wait: fail after this time"},
-    {OPT_FROM, "--from target", "sync: copy from this target"},
-    {OPT_NAME, "--name name", "sync: change only this fully qualified name"},
-    {OPT_DRY_RUN, "--dry-run", "sync: print the changes without applying them"},
-    {OPT_YES, "--yes", "sync, unmark: do not ask for confirmation"},
-    {OPT_ZONE, "--zone zone", "init, export: a zone; repeat it for each"},
-    {OPT_KEY_FILE, "--key-file file", "init: use the key that Kea already has"},
+    {OPT_VERBOSE, "-v", "list every synced zone"},
+    {OPT_JSON, "--json", "print JSON"},
+    {OPT_PROMETHEUS, "--prometheus", "print Prometheus metrics"},
+    {OPT_TIMEOUT, "--timeout seconds", "fail after this time"},
+    {OPT_FROM, "--from target", "copy from this target"},
+    {OPT_NAME, "--name name", "change only this fully qualified name"},
+    {OPT_DRY_RUN, "--dry-run", "print the changes without applying them"},
+    {OPT_YES, "--yes", "do not ask for confirmation"},
+    {OPT_ZONE, "--zone zone", "use this zone; may be repeated"},
+    {OPT_KEY_FILE, "--key-file file", "use the key that Kea already has"},
     {OPT_SECRET_FILE, "--secret-file file",
-	"export kea: put the secret there, as Kea 3.2 requires"},
-    {OPT_WRITE, "--write", "genkey: create name.key beside the configuration"},
-    {OPT_HELP, "-h, --help", "print this help, or that of a command"},
+	"put Kea's secret there, as Kea 3.2 requires"},
+    {OPT_WRITE, "--write", "create name.key beside the configuration"},
     {OPT_VERSION, "-V, --version", "print the version"},
 };
 
@@ -451,20 +462,14 @@ find_command(const char *name)
 	return NULL;
 }
 
-/* Prints the synopsis of a command, or of all if command is NULL. */
+/* Prints the synopsis of a command, or the general one if command is NULL. */
 static void
 print_usage(FILE *out, const struct command *command)
 {
-	size_t i;
-
-	if (command != NULL) {
+	if (command != NULL)
 		fprintf(out, "usage: ddns-muxctl %s\n", command->synopsis);
-		return;
-	}
-	for (i = 0; i < NCOMMANDS; i++)
-		fprintf(out, "%6s ddns-muxctl %s\n", i == 0 ? "usage:" : "",
-		    commands[i].synopsis);
-	fputs("       ddns-muxctl help [command] | -V\n", out);
+	else
+		fputs(USAGE "See \"ddns-muxctl help\".\n", out);
 }
 
 static int
@@ -477,37 +482,39 @@ usage_error(const struct invocation *invocation, const char *error)
 }
 
 static void
-print_options(unsigned options)
+print_commands(void)
 {
 	size_t i;
 
-	puts("\nOptions:");
-	for (i = 0; i < NOPTIONS; i++) {
-		if ((option_help[i].option & options) != 0)
-			printf("  %-19s %s\n", option_help[i].name,
-			    option_help[i].text);
+	fputs(USAGE, stdout);
+	for (i = 0; i < NCOMMANDS; i++) {
+		if (i == 0 ||
+		    strcmp(commands[i].task, commands[i - 1].task) != 0)
+			printf("%s:\n", commands[i].task);
+		printf("  %-10s %s\n", commands[i].name, commands[i].summary);
 	}
+	puts("For options and an example, run \"ddns-muxctl help COMMAND\".");
 }
 
-/* Prints the help for a command, or for all if command is NULL. */
+/* Prints the help for a command, or lists the commands if it is NULL. */
 static void
 print_help(const struct command *command)
 {
 	size_t i;
 
-	print_usage(stdout, command);
-	if (command != NULL) {
-		printf("\n%s: %s\n", command->name, command->summary);
-		print_options(command->options | OPT_FILE);
-		printf("\nExample:\n  ddns-muxctl %s\n", command->example);
-	} else {
-		puts("\nCommands:");
-		for (i = 0; i < NCOMMANDS; i++)
-			printf("  %-10s %s\n", commands[i].name,
-			    commands[i].summary);
-		puts("  help       print this help");
-		print_options(UINT_MAX);
+	if (command == NULL) {
+		print_commands();
+		return;
 	}
+	print_usage(stdout, command);
+	printf("\n%s: %s\n\nOptions:\n", command->name, command->summary);
+	for (i = 0; i < NOPTIONS; i++) {
+		if ((option_help[i].option & (command->options | OPT_FILE)) !=
+		    0)
+			printf("  %-19s %s\n", option_help[i].name,
+			    option_help[i].text);
+	}
+	printf("\nExample:\n  ddns-muxctl %s\n", command->example);
 	puts("\nDefault configuration: " CONF_FILE_DEFAULT "\n"
 	     "Default socket: " CONF_CONTROL_SOCKET_DEFAULT "\n"
 	     "See ddns-muxctl(8).");

@@ -428,17 +428,32 @@ def test_invalid_option_prints_usage():
                               text=True, check=False)
         assert done.returncode == 3
         assert re.match(r"\S*ddns-muxctl: .+\nusage: ddns-muxctl", done.stderr)
+        assert len(done.stderr.splitlines()) <= 3
+
+
+def test_typing_error_leads_to_one_screen_of_help():
+    done = subprocess.run([mux.CTL, "stauts"], capture_output=True, text=True,
+                          check=False)
+    assert len(done.stderr.splitlines()) == 3
+    advice = re.search(r'"ddns-muxctl (.*)"', done.stderr)[1]
+    text = subprocess.check_output([mux.CTL, advice], text=True)
+    assert text == subprocess.check_output([mux.CTL, "--help"], text=True)
+    assert re.fullmatch(r"usage: .*\n(\w.*:\n(  .*\n)+){4}.*COMMAND.*\n", text)
+    assert len(text.splitlines()) < 24
 
 
 def test_each_command_has_help_and_accepts_a_file(tmp_path):
     def run(*words):
         return subprocess.run([mux.CTL, *words], capture_output=True, text=True,
                               check=False)
-    listed = run("help").stdout.split("\n\n")[1]
-    for command in set(re.findall(r"(?m)^  (\S+)", listed)) - {"help"}:
-        text = run(command, "--help").stdout
+    for command in re.findall(r"(?m)^  (\S+)", run("help").stdout):
+        text = run("help", command).stdout
+        assert text == run(command, "--help").stdout
+        usage = text.partition("\n\n")[0]
+        assert set(re.findall(r"[ \[](-[\w-]+)", usage)) == set(
+            re.findall(r"(?m)^  (-\S+)", text))
         example = re.search(r"Example:\n  ddns-muxctl (.*)", text)[1].split()
-        assert example[0] == command and "Commands:" not in text
+        assert example[0] == command
         assert "usage" not in run("-f", tmp_path / "a/b/c", *example).stderr
 
 
@@ -686,6 +701,9 @@ def test_bash_completes_commands_and_targets(controlled):
                               text=True, check=True)
         return done.stdout.split()
     assert complete("st") == ["status", "stats"]
+    assert complete("he") == ["help"]
+    assert set(complete("help", "")) == set(re.findall(
+        r"(?m)^  (\S+)", daemon.ctl("help")))
     assert complete("genkey", "name", "hmac-sha5") == ["hmac-sha512"]
     assert complete("log-level", "") == ["error", "warning", "notice",
                                          "info", "debug"]

@@ -61,14 +61,22 @@ def test_groff_prints_no_warnings(manual):
 # Command lines
 
 
-@pytest.mark.parametrize("binary, manual", [
-    (mux.BINARY, "ddns-mux.8"), (mux.CTL, "ddns-muxctl.8")],
+def daemon_usage():
+    return [run(mux.BINARY, "-?").stderr.partition("usage: ")[2]]
+
+
+def muxctl_usage():
+    commands = re.findall(r"(?m)^  (\S+)", run(mux.CTL, "help").stdout)
+    return [re.match(r"(?s)usage: (.*?)\n\n", run(mux.CTL, "help", c).stdout)[1]
+            for c in commands] + ["ddns-muxctl help [command] | -V"]
+
+
+@pytest.mark.parametrize("usage, manual", [
+    (daemon_usage, "ddns-mux.8"), (muxctl_usage, "ddns-muxctl.8")],
     ids=["ddns-mux", "ddns-muxctl"])
-def test_synopsis_matches_usage(binary, manual):
-    usage = run(binary, "-?").stderr.partition("usage: ")[2]
-    usage = re.sub(r"\n +\[", " [", usage).splitlines()  # join wrapped lines
+def test_synopsis_matches_usage(usage, manual):
     synopsis = [line.strip() for line in section(manual, "SYNOPSIS")]
-    assert synopsis == [line.strip() for line in usage]
+    assert sorted(synopsis) == sorted(" ".join(u.split()) for u in usage())
     described = set(re.findall(r"^ {5}(-*[\w-]+)", rendered(manual),
                                re.MULTILINE))
     for option in re.findall(r"(?<![\w-])-(-?[\w-]+)", " ".join(synopsis)):

@@ -149,19 +149,14 @@ def test_long_help_and_version_options_work(program):
         assert done.stdout.startswith(text)
 
 
-@pytest.mark.parametrize("command", [
-    (mux.BINARY, "--help"), (mux.CTL, "--help"), (mux.CTL, "help")],
-    ids=["ddns-mux", "ddns-muxctl", "ddns-muxctl help"])
-def test_help_describes_each_option_and_command(command):
-    text = subprocess.check_output(command, text=True)
+def test_help_describes_each_option():
+    text = run("--help").stdout
     usage, _, details = text.partition("\n\n")
     words = set()
     for word in re.findall(r"[\w-]+", usage):
         is_short = re.fullmatch(r"-\w+", word)
         words |= {f"-{c}" for c in word[1:]} if is_short else {word}
-    words -= {"usage", "ddns-mux", "ddns-muxctl", "address", "algorithm",
-              "file", "key", "level", "name", "pidfile", "program", "seconds",
-              "socket", "target", "zone", "command"}
+    words -= {"usage", "ddns-mux", "file", "pidfile"}
     assert words <= set(re.findall(r"(?m)^  ([\w-]+).*  \w", details))
 
 
