@@ -191,7 +191,6 @@ generation_new(
 		return NULL;
 	}
 	TAILQ_INSERT_TAIL(&env->list, generation, link);
-	relay_init(&generation->relays);
 	generation->env = env;
 	generation->number = ++env->last_number;
 	generation->conf = conf;

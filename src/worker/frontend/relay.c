@@ -22,20 +22,10 @@ struct packet {
 	uint8_t data[FRAGMENT_LEN_MAX];
 };
 
-void
-relay_init(struct relay_fds *fds)
-{
-	size_t i;
-
-	fds->count = 0;
-	for (i = 0; i < CONF_WORKERS_MAX; i++)
-		fds->fds[i][0] = fds->fds[i][1] = -1;
-}
-
 bool
 relay_open(struct relay_fds *fds, size_t workers)
 {
-	for (; fds->count < workers; fds->count++) {
+	for (fds->count = 0; fds->count < workers; fds->count++) {
 		if (sock_packet_pair(fds->fds[fds->count]) == -1) {
 			log_error(
 			    "cannot connect the workers: %s", strerror(errno));
@@ -55,7 +45,7 @@ relay_close(struct relay_fds *fds)
 		sock_close(fds->fds[i][0]);
 		sock_close(fds->fds[i][1]);
 	}
-	relay_init(fds);
+	fds->count = 0;
 }
 
 struct relay *

@@ -53,11 +53,9 @@ struct relay_msg {
 	bool is_coalesced; /* see struct update */
 };
 
-/* Initializes fds with no open sockets. */
-void relay_init(struct relay_fds *fds);
 /* Creates a socket pair per worker. Logs and returns false on failure. */
 bool relay_open(struct relay_fds *fds, size_t workers);
-/* Closes all socket pairs. */
+/* Closes all socket pairs. Accepts a zeroed struct. */
 void relay_close(struct relay_fds *fds);
 
 /* The bytes of a batch that updates may use. A key's share (lib/base/share.h)
