@@ -204,7 +204,7 @@ control_tick(struct control *control)
 		if (peer->state == PEER_REQUEST_READY)
 			due = mono_min(due, now + RECHECK_US);
 		if (now < peer->until_us)
-			due = peer->until_us < due ? peer->until_us : due;
+			due = mono_min(due, peer->until_us);
 		else if (peer->state == PEER_RELOADING)
 			control_respond(peer, CONTROL_REFUSED,
 			    "timeout: no response from the workers\n");

@@ -166,9 +166,8 @@ child_schedule_restart(struct child *child)
 	if (now - child->started_us >= HEALTHY_US)
 		child->failures = 0;
 	if (child->failures < 9)
-		delay = (uint64_t)BACKOFF_US << child->failures;
-	if (delay > BACKOFF_MAX_US)
-		delay = BACKOFF_MAX_US;
+		delay =
+		    mono_min(delay, (uint64_t)BACKOFF_US << child->failures);
 	child->failures++;
 	child->restart_us = now + delay;
 	log_notice("worker %zu: restarting in %llu ms", child->index,

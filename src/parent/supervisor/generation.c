@@ -442,7 +442,7 @@ tick_worker(struct generation *generation, struct child *child, uint64_t now)
 uint64_t
 generation_tick(struct generation *generation)
 {
-	uint64_t now = mono_us(), due = MONO_NEVER, next;
+	uint64_t now = mono_us(), due = MONO_NEVER;
 	bool was_suspended = now > generation->due_us &&
 			     now - generation->due_us >= SUSPENDED_US;
 	size_t i;
@@ -487,10 +487,8 @@ generation_tick(struct generation *generation)
 		/* Time spent suspended does not count as a hang. */
 		if (was_suspended)
 			child->last_seen_us = now;
-		next = tick_worker(generation, child, now);
-		next = mono_min(next, child_log_due(child));
-		if (next < due)
-			due = next;
+		due = mono_min(due, tick_worker(generation, child, now));
+		due = mono_min(due, child_log_due(child));
 	}
 	generation->due_us = due;
 	return due;

@@ -350,7 +350,7 @@ uint64_t
 supervisor_tick(struct supervisor *supervisor)
 {
 	struct generation *generation;
-	uint64_t due, next;
+	uint64_t due;
 
 	free_exited(supervisor);
 	due = parent_stats_tick(supervisor);
@@ -359,11 +359,8 @@ supervisor_tick(struct supervisor *supervisor)
 		/* Respond to waiting clients before the next reload starts. */
 		due = 0;
 	}
-	TAILQ_FOREACH (generation, &supervisor->env.list, link) {
-		next = generation_tick(generation);
-		if (next < due)
-			due = next;
-	}
+	TAILQ_FOREACH (generation, &supervisor->env.list, link)
+		due = mono_min(due, generation_tick(generation));
 	return due;
 }
 
