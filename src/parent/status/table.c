@@ -148,6 +148,8 @@ table_print_rows(FILE *out, const struct supervisor *supervisor, bool is_full,
 								: target->state;
 		snprintf(name, sizeof(name), "%s (%s)", conf->name,
 		    conf_target_address(conf, address));
+		if (strcmp(conf->name, address) == 0)
+			strlcpy(name, address, sizeof(name));
 		snprintf(state, sizeof(state),
 		    target->state != TARGET_CHECKING ? "%s for %s" : "%s",
 		    health_state_name(row.severity),
