@@ -192,9 +192,10 @@ create_file(struct init *init, const char *stem, const char *suffix)
 	}
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd == -1) {
-		(void)fail(path, errno == EEXIST
-				     ? "already exists; move it away"
-				     : strerror(errno));
+		(void)fail(path,
+		    errno == EEXIST   ? "already exists; move it away"
+		    : errno == ENOENT ? "its directory is missing; create it"
+				      : strerror(errno));
 		return -1;
 	}
 	init->ncreated++;

@@ -399,6 +399,10 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	if (!addr_parse_bare(operand, &host->address) &&
 	    !name_from_text(operand, &host->forward.name))
 		return fail(operand, "neither a host name nor an IP address");
+	if (strpbrk(operand, ".:") == NULL &&
+	    cmd_compare_next_zone(session->conf, NULL) == NULL)
+		return fail(
+		    operand, "no zones are configured; give the full name");
 	host->now_s = wall_s();
 	read_history(lookup);
 	session_begin(session, NULL, targets);
@@ -413,9 +417,13 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	first_silent = targets_first(
 	    host->silent & conf_zone_targets(session->conf, &subject->name));
 	if (targets_is_empty(subject->authoritative) &&
-	    first_silent != TARGET_NONE)
-		return fail(session->conf->targets[first_silent].name,
+	    first_silent != TARGET_NONE) {
+		snprintf(buf, sizeof(buf),
+		    "its zone may be on %s, which cannot be queried (%s)",
+		    session->conf->targets[first_silent].name,
 		    session->errors[first_silent]);
+		return fail(operand, buf);
+	}
 
 	sbuf_init(&sentence, buf, sizeof(buf));
 	verdict = lookup_verdict_judge(host, session->conf, &sentence);
