@@ -85,7 +85,8 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 	struct name named = {.len = 0};
 
 	/* The first word is a zone, unless it is the name of a target. */
-	if (*words != NULL && conf_find_target(session->conf, *words) == NULL) {
+	if (*words != NULL &&
+	    conf_select_target(session->conf, *words) == NULL) {
 		if (!name_from_text(*words, &named))
 			return ctl_client_fail(*words, "invalid zone name");
 		name_lower(&named);
@@ -93,7 +94,7 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 	}
 	compare.targets = *words == NULL ? TARGETS_ALL : TARGETS_EMPTY;
 	for (; *words != NULL; words++) {
-		target = conf_find_target(session->conf, *words);
+		target = conf_select_target(session->conf, *words);
 		if (target == NULL)
 			return ctl_client_fail(
 			    *words, "no such target in the configuration");

@@ -267,7 +267,7 @@ select_target(
 {
 	if (name == NULL)
 		return fail(program->name, "add the name of a target");
-	job->target = conf_find_target(job->conf, name);
+	job->target = conf_select_target(job->conf, name);
 	if (job->target == NULL)
 		return fail(name, "no such target");
 	job->data.key = &job->target->tsig;

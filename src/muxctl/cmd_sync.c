@@ -362,7 +362,7 @@ sync_zone(struct session *session, const struct name *zone,
     const struct cmd_sync_options *options, enum run_mode mode, bool is_json)
 {
 	const struct conf_target *source =
-	    conf_find_target(session->conf, options->source);
+	    conf_select_target(session->conf, options->source);
 	struct run run = {.mode = mode,
 	    .options = options,
 	    .session = session,
@@ -407,7 +407,7 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options,
     enum run_mode mode)
 {
 	const struct conf_target *source =
-	    conf_find_target(session->conf, options->source);
+	    conf_select_target(session->conf, options->source);
 	const struct zone_set *zones = &session->conf->sync_zones;
 	int status, worst = ZONE_EQUAL;
 	char text[NAME_TEXT_MAX];

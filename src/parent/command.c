@@ -227,7 +227,7 @@ run_wait(struct command_request *request)
 		return refuse(
 		    request, "--timeout requires a number of seconds");
 	if (request->nwords > 1) {
-		target = conf_find_target(conf, request->words[1]);
+		target = conf_select_target(conf, request->words[1]);
 		if (target == NULL)
 			return refuse(request, no_target);
 	}
@@ -274,31 +274,12 @@ run_reload(struct command_request *request)
 	return DEFERRED;
 }
 
-/* Returns whether some client key is not limited to a list of synced zones. */
-static bool
-has_unsynced_zones(const struct conf *conf)
-{
-	size_t i, k;
-
-	for (i = 0; i < conf->nclients; i++) {
-		const struct zone_set *zones = &conf->clients[i].zones;
-
-		if (zones->count == 0)
-			return true; /* it may update every zone */
-		for (k = 0; k < zones->count; k++) {
-			if (!conf_is_synced(conf, &zones->names[k]))
-				return true;
-		}
-	}
-	return false;
-}
-
 /* Handles both "disable" and "enable". */
 static int
 run_disable(struct command_request *request)
 {
 	bool is_disabled = strcmp(request->words[0], "disable") == 0;
-	const struct conf_target *target = conf_find_target(
+	const struct conf_target *target = conf_select_target(
 	    request->supervisor->current->conf, request->words[1]);
 	int error;
 
@@ -310,7 +291,7 @@ run_disable(struct command_request *request)
 	    request->supervisor, target->name, is_disabled);
 	fprintf(request->out, "%s\n",
 	    is_disabled ? "disabled: no updates are forwarded" : "enabled");
-	if (has_unsynced_zones(request->supervisor->current->conf))
+	if (conf_has_unsynced_zones(request->supervisor->current->conf))
 		fputs("missed updates are repaired only in sync_zones\n",
 		    request->out);
 	if (error != 0)

@@ -109,6 +109,24 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 	return found != NULL && found->len == zone->len;
 }
 
+bool
+conf_has_unsynced_zones(const struct conf *conf)
+{
+	size_t i, k;
+
+	for (i = 0; i < conf->nclients; i++) {
+		const struct zone_set *zones = &conf->clients[i].zones;
+
+		if (zones->count == 0)
+			return true; /* it may update every zone */
+		for (k = 0; k < zones->count; k++) {
+			if (!conf_is_synced(conf, &zones->names[k]))
+				return true;
+		}
+	}
+	return false;
+}
+
 target_set
 conf_zone_targets(const struct conf *conf, const struct name *zone)
 {
@@ -257,6 +275,25 @@ conf_find_target(const struct conf *conf, const char *name)
 			return &conf->targets[i];
 	}
 	return NULL;
+}
+
+const struct conf_target *
+conf_select_target(const struct conf *conf, const char *text)
+{
+	const struct conf_target *found = conf_find_target(conf, text);
+	struct addr addr;
+	size_t i;
+
+	if (found != NULL || !addr_parse(text, CONF_PORT_DEFAULT, &addr))
+		return found;
+	for (i = 0; i < conf->ntargets; i++) {
+		if (!addr_eq(&conf->targets[i].addr, &addr))
+			continue;
+		if (found != NULL)
+			return NULL;
+		found = &conf->targets[i];
+	}
+	return found;
 }
 
 const char *

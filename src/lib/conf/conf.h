@@ -144,6 +144,7 @@ enum conf_unsigned_queries {
 
 #define CONF_DIR_DEFAULT SYSCONFDIR "/ddns-mux"
 #define CONF_FILE_DEFAULT CONF_DIR_DEFAULT "/ddns-mux.conf"
+#define CONF_PORT_DEFAULT 53 /* of a target */
 #define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
 #define CONF_USER_DEFAULT SERVICE_USER /* set by configure */
 
@@ -234,6 +235,11 @@ const struct conf_client *conf_find_client(
 const struct conf_target *conf_find_target(
     const struct conf *conf, const char *name);
 
+/* Returns the target that an operand denotes: the one with this name, or else
+ * the only one with this IP address and port (default 53), or NULL. */
+const struct conf_target *conf_select_target(
+    const struct conf *conf, const char *text);
+
 #define CONF_ADDRESS_TEXT_MAX (ADDR_HOST_SIZE + 6)
 
 /* Formats a target's host name or IP address, and its port. Returns buf. */
@@ -270,6 +276,8 @@ void conf_diff(const struct conf *old, const struct conf *new,
 uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
+/* Returns whether some client key is not limited to a list of synced zones. */
+bool conf_has_unsynced_zones(const struct conf *conf);
 /*
  * Returns the targets of a zone, or of a name in it: those whose "zones" have
  * the longest match, and those that serve everything (ddns-mux.conf(5)). The

@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 
-#define FILL_ADVICE "fill zones outside sync_zones with \"ddns-muxctl sync\""
+#define FILL_ADVICE ": fill zones outside sync_zones with \"ddns-muxctl sync\""
 
 struct diff {
 	void (*emit)(void *arg, const char *line);
@@ -106,6 +106,7 @@ static void
 compare_targets(
     struct diff *diff, const struct conf *old, const struct conf *new)
 {
+	const char *advice = conf_has_unsynced_zones(new) ? FILL_ADVICE : "";
 	char prefix[CONF_NAME_MAX + 32];
 	size_t i;
 
@@ -118,7 +119,7 @@ compare_targets(
 		const struct conf_target *a = conf_find_target(old, b->name);
 
 		if (a == NULL) {
-			emit(diff, "target %s: added: " FILL_ADVICE, b->name);
+			emit(diff, "target %s: added%s", b->name, advice);
 			continue;
 		}
 		snprintf(prefix, sizeof(prefix), "target %s: ", b->name);
@@ -126,7 +127,7 @@ compare_targets(
 		/* It also gains a child zone that another target gives up. */
 		if (gains_zone(old, new, b->name, new) ||
 		    gains_zone(old, new, b->name, old))
-			emit(diff, "%snew zones: " FILL_ADVICE, prefix);
+			emit(diff, "%snew zones%s", prefix, advice);
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;
 		strlcat(prefix, "tsig ", sizeof(prefix));

@@ -4,7 +4,6 @@
 
 #include "lib/dns/text.h"
 
-#define DNS_PORT 53
 #define NAME_CHARS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789._-:[]%"
@@ -43,8 +42,9 @@ read_target_address(
 	struct conf_target *target = field;
 	struct addr addr;
 
-	if (!addr_parse(text, DNS_PORT, &addr) &&
-	    !addr_parse_host_name(text, DNS_PORT, target->host, &addr)) {
+	if (!addr_parse(text, CONF_PORT_DEFAULT, &addr) &&
+	    !addr_parse_host_name(
+		text, CONF_PORT_DEFAULT, target->host, &addr)) {
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. \"192.0.2.1\", "
 		    "\"[2001:db8::1]:53\" or \"ns1.example.org\"",

@@ -780,6 +780,9 @@ diff_lists_changes(void **state)
 	    "key kea.: removed\nkey b.: added\n"
 	    "target a: removed\ntarget b: added: "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
+	assert_diff(LISTEN SYNCED CLIENT_MORE TARGET(INLINE),
+	    LISTEN SYNCED CLIENT_MORE TARGET_B,
+	    "target a: removed\ntarget b: added\n");
 	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("sub.example.org"),
 	    LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    "target a: zones: [ \"sub.example.org.\" ] -> [ "
