@@ -62,7 +62,7 @@ _ddns_muxctl()
 		    words=$(_ddns_muxctl_targets "${socket[@]}")
 		;;
 	probe)
-		words=--json
+		words='--json --zone'
 		((COMP_CWORD == i + 1)) &&
 		    words+=" $(_ddns_muxctl_targets "${socket[@]}")"
 		((COMP_CWORD == i + 2)) &&

@@ -79,7 +79,7 @@ int
 ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
 	int status, fd = sock_connect_unix(path, SOCK_STREAM);
-	char line[TEXT_MAX], reason[256];
+	char line[TEXT_MAX];
 	FILE *daemon;
 
 	/* After EPIPE, the daemon's error response can still be read. */
@@ -87,11 +87,10 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	    (send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) == -1 &&
 		errno != EPIPE) ||
 	    (daemon = fdopen(fd, "r")) == NULL) {
-		snprintf(reason, sizeof(reason), "%s%s", strerror(errno),
+		return ctl_client_fail(path,
 		    errno == ENOENT || errno == ECONNREFUSED
-			? "; check that ddns-mux is running"
-			: "");
-		return ctl_client_fail(path, reason);
+			? "no ddns-mux is running with this control_socket"
+			: strerror(errno));
 	}
 	/* Read the status line, then text until EOF. */
 	if (fgets(line, sizeof(line), daemon) == NULL || line[0] < '0' ||

@@ -75,9 +75,10 @@ is_json(const struct invocation *invocation)
 	return (invocation->options & OPT_JSON) != 0;
 }
 
-/* Returns the configuration, or NULL after printing why it cannot be loaded. */
+/* Returns the configuration, or NULL after printing why it cannot be loaded.
+ * is_required: the command fails in that case. */
 static struct conf *
-load_conf(const struct invocation *invocation)
+load_conf(const struct invocation *invocation, bool is_required)
 {
 	struct conf *conf;
 
@@ -91,7 +92,7 @@ load_conf(const struct invocation *invocation)
 	}
 	conf =
 	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
-	if (conf == NULL && is_json(invocation))
+	if (conf == NULL && is_required && is_json(invocation))
 		(void)ctl_client_fail(
 		    invocation->file, "cannot load the configuration");
 	return conf;
@@ -168,18 +169,25 @@ send_request(const struct invocation *invocation, const char *socket)
 	return ctl_client_run(socket, request);
 }
 
-/* Reads the configuration only for -f, since not every user may read it. */
+/* Reads the configuration only for -f, or if the default socket is missing,
+ * since not every user may read it. */
 static int
 run_request(const struct invocation *invocation)
 {
-	struct conf *conf;
+	unsigned given = invocation->options & (OPT_FILE | OPT_SOCKET);
+	bool is_required = given == OPT_FILE;
+	bool may_have_moved = given == 0 &&
+			      access(invocation->socket, F_OK) == -1 &&
+			      access(invocation->file, R_OK) == 0;
+	struct conf *conf = NULL;
 	int status;
 
-	if ((invocation->options & (OPT_FILE | OPT_SOCKET)) != OPT_FILE)
-		return send_request(invocation, invocation->socket);
-	conf = load_conf(invocation);
-	if (conf == NULL)
+	if (is_required || may_have_moved)
+		conf = load_conf(invocation, is_required);
+	if (conf == NULL && is_required)
 		return EXIT_CTL_ERROR;
+	if (conf == NULL)
+		return send_request(invocation, invocation->socket);
 	if (conf->control_socket[0] == '\0')
 		status = ctl_client_fail(
 		    invocation->file, "control_socket is turned off");
@@ -196,7 +204,7 @@ static int
 run_in_session(const struct invocation *invocation,
     int (*run)(struct session *session, const struct invocation *invocation))
 {
-	struct conf *conf = load_conf(invocation);
+	struct conf *conf = load_conf(invocation, true);
 	struct addr_table *addrs = NULL;
 	struct session *session = NULL;
 	int status;
@@ -254,13 +262,15 @@ run_lookup(const struct invocation *invocation)
 static int
 probe_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_probe_run(
-	    session, invocation->operands, is_json(invocation));
+	return cmd_probe_run(session, invocation->operands, &invocation->zones,
+	    is_json(invocation));
 }
 
 static int
 run_probe(const struct invocation *invocation)
 {
+	if (invocation->noperands > 1 && invocation->zones.count > 0)
+		return usage_error(invocation, "give each zone with --zone");
 	return run_in_session(invocation, probe_in_session);
 }
 
@@ -328,7 +338,7 @@ run_init(const struct invocation *invocation)
 static int
 run_export(const struct invocation *invocation)
 {
-	struct conf *conf = load_conf(invocation);
+	struct conf *conf = load_conf(invocation, true);
 	int status;
 
 	if (conf == NULL)
@@ -373,8 +383,8 @@ static const struct command {
 	"                   [--secret-file file] program [target | key]",
 	"export powerdns pdns-1", OPT_ZONE | OPT_SECRET_FILE, 1, 2, run_export},
     {"probe", TASK_SETUP, "test whether each target can be used for its zones",
-	"[-f file] [--json] probe [target [zone]]", "probe pdns-2 example.org",
-	OPT_JSON, 0, 2, run_probe},
+	"[-f file] [--json] probe [--zone zone ...] [target [zone]]",
+	"probe pdns-2 example.org", OPT_JSON | OPT_ZONE, 0, 2, run_probe},
     {"status", TASK_MONITOR,
 	"show the state of the daemon and its targets (default)",
 	"[-f file | -s socket] [--json | -v] [status]", "status -v",

@@ -466,7 +466,7 @@ def test_missing_daemon_is_reported(tmp_path):
     done = subprocess.run([mux.CTL, "-s", str(tmp_path / "none"), "status"],
                           capture_output=True, text=True, check=False)
     assert done.returncode == 3
-    assert "check that ddns-mux is running" in done.stderr
+    assert "no ddns-mux is running with this control_socket" in done.stderr
 
 
 # Access control

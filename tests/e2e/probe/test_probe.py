@@ -111,7 +111,7 @@ def test_probe_reports_what_it_cannot_test(start, targets):
     daemon = start([one.config(), {**one.config(), "name": "two",
                                    "address": "ns.invalid"}],
                    control_socket=True)
-    assert "one: no zone is known" in daemon.ctl("probe", status=1)
+    assert "one: no zones are configured" in daemon.ctl("probe", status=1)
     assert daemon.ctl("probe", "two", wire.ZONE, status=1).startswith(
         "cannot resolve ns.invalid")
     assert '{"error":"nobody: no such' in daemon.ctl(
