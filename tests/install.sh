@@ -64,6 +64,7 @@ e2e	postgresql	initdb /usr/lib/postgresql/*/bin/initdb
 e2e	knot-keymgr?	keymgr
 e2e	knot-dnsutils	knsupdate
 e2e	kea-dhcp6-server	kea-dhcp6
+e2e	systemd	systemd-analyze
 e2e	socat	socat
 e2e	jq	jq
 e2e	faketime	faketime
@@ -97,7 +98,6 @@ release	pebble	pebble
 release	dnsdist	dnsdist
 release	ansible	ansible-playbook
 release	chromium-headless-shell	chromium-headless-shell
-release	systemd	systemd-analyze
 release	adduser	adduser
 
 package	git	git

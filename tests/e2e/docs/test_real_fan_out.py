@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Runs README's configuration for plain fan-out. Only its addresses are
-changed, so that the test needs no privileges."""
+"""Follows README's plain fan-out, as root under systemd, and without root."""
 import base64
 import re
 import subprocess
@@ -9,46 +8,198 @@ import pytest
 
 import guide
 import mux
+import needs
+from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, Site, holds,
+                        merged_into_kea)
+from hosts import LIMIT
 from namespace import free_port
 from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
-                     zone_at_start)
+                     wait_until, zone_at_start)
 from sync_rig import eventually
+from systemd_host import BootedHost
 from wire import Key
 
-pytestmark = pytest.mark.core
+CONFIGURATION = guide.figure("README 0", "incoming_tsig")
+CREATE_KEYS = guide.figure("README 0", "genkey")
 
 
-def generate_key(directory, name):
-    text = subprocess.check_output([mux.CTL, "genkey", name], text=True)
-    mux.write_secret(directory / f"{name}.key", text)
-    secret = re.search('secret "(.*)"', text)[1]
-    return Key(f"{name}.", base64.b64decode(secret))
+# Without root
 
 
+class Trial:
+    """README's example with two PowerDNS servers, run by an ordinary user."""
+
+    def __init__(self, stack, tmp_path, edit):
+        self.user = dict(user="nobody") if needs.IS_ROOT else {}
+        self.daemon = daemon = mux.Mux([], popen=self.user, **self.user)
+        # The build directory may be out of that user's reach.
+        subprocess.run(["install", mux.BINARY, mux.CTL, daemon.directory],
+                       check=True)
+        daemon.binary = daemon.directory / "ddns-mux"
+        self.shell(CREATE_KEYS)
+        self.port = free_port()
+        self.servers = [
+            stack.enter_context(PowerDNS(tmp_path / name, [self.key(name)]))
+            for name in ("pdns-1", "pdns-2")]
+        text = CONFIGURATION + guide.figure("README 0", "state_dir")
+        for old, new in (("127.0.0.1:5320", f"{HOST}:{self.port}"),
+                         ("192.0.2.1", f"{HOST}:{self.servers[0].port}"),
+                         ("192.0.2.2", f"{HOST}:{self.servers[1].port}"),
+                         ("example.org", FORWARD),
+                         ("/home/me/mux", str(daemon.directory))):
+            assert old in text
+            text = text.replace(old, new)
+        daemon.file.write_text(edit(text))
+        daemon.file.chmod(0o644)
+        stack.enter_context(daemon)
+
+    def shell(self, script, status=0):
+        done = subprocess.run(
+            ["sh", "-ec", re.sub(r"ddns-mux\w*", r"./\g<0> -f ddns-mux.conf",
+                                 script)], cwd=self.daemon.directory,
+            capture_output=True, text=True, check=False, **self.user)
+        assert done.returncode == status, done
+        return done.stdout + done.stderr
+
+    def key(self, name):
+        text = (self.daemon.directory / f"{name}.key").read_text()
+        secret = re.search('secret "(.*)"', text)[1]
+        return Key(f"{name}.", base64.b64decode(secret))
+
+    def update(self, line):
+        return send_update(self.port, self.key("kea"), [line])
+
+
+@pytest.mark.core
 @pytest.mark.parametrize("strategy, rcode_in_outage", [
     ("all", "SERVFAIL"), ("any", "NOERROR")])
-def test_readme_configuration_forwards(stack, tmp_path, strategy,
-                                       rcode_in_outage):
-    text, = (block.text for block in guide.section("README 0")
-             if "incoming_tsig" in block.text)
-    daemon, port = mux.Mux([], options=()), free_port()
-    client_key = generate_key(daemon.directory, "kea")
-    first, second = (stack.enter_context(
-        PowerDNS(tmp_path / name, [generate_key(daemon.directory, name)]))
-        for name in ("pdns-1", "pdns-2"))
-    for old, new in (("127.0.0.1:5320", f"{HOST}:{port}"),
-                     ("192.0.2.1:53", f"{HOST}:{first.port}"),
-                     ("192.0.2.2:53", f"{HOST}:{second.port}"),
-                     ('"all"', f'"{strategy}"')):
-        assert old in text
-        text = text.replace(old, new)
-    daemon.file.write_text(text)
-    stack.enter_context(daemon)
-
+def test_example_works_without_root(stack, tmp_path, strategy, rcode_in_outage):
+    trial = Trial(stack, tmp_path,
+                  lambda text: text.replace('"all"', f'"{strategy}"'))
     record = f"laptop.{FORWARD} 60 A 192.0.2.100"
-    assert send_update(port, client_key, [f"add {record}"]) == "NOERROR"
+    assert trial.update(f"add {record}") == "NOERROR"
     eventually(lambda: [transfer(server.port, FORWARD)
-                        for server in (first, second)],
+                        for server in trial.servers],
                2 * [zone_at_start(FORWARD) | {record}])
-    second.stop()
-    assert send_update(port, client_key, ["delete laptop"]) == rcode_in_outage
+    trial.shell("ddns-mux -n; ddns-muxctl reload; ddns-muxctl lookup laptop")
+    trial.servers[1].stop()
+    assert trial.update("delete laptop") == rcode_in_outage
+
+
+@pytest.mark.core
+def test_names_and_zones_are_optional(stack, tmp_path):
+    trial = Trial(stack, tmp_path, lambda text: re.sub(
+        r'name = \S+ (?=address)|zones = .*?;', "", text))
+    assert "use --zone" in trial.shell("ddns-muxctl probe", 1)
+    assert trial.shell(f"ddns-muxctl probe --zone {FORWARD}").count(": OK") == 2
+    assert trial.shell(f"ddns-muxctl probe --zone other --zone {FORWARD}",
+                       1).count("\n") == 4
+    assert f"({HOST}" not in trial.daemon.ctl("status")
+
+    trial.servers[1].stop()
+    address = f"{HOST}:{trial.servers[1].port}"
+    trial.update(f"add laptop.{FORWARD} 60 A 192.0.2.100")
+    trial.daemon.wait_log(f"info: target {address}: ")
+    assert not trial.daemon.log.find(f"{address} {address}")
+    assert "give the full name" in trial.shell("ddns-muxctl lookup three", 2)
+    assert "no records" in trial.shell(f"ddns-muxctl lookup three.{FORWARD}", 1)
+    assert f"may be on {address}" in trial.shell("ddns-muxctl lookup a.b", 2)
+
+
+@pytest.mark.core
+def test_init_names_a_missing_directory(stack, tmp_path):
+    trial = Trial(stack, tmp_path, str)
+    init = "ddns-muxctl -f new/conf init --zone example.org one=192.0.2.1"
+    assert "its directory is missing; create it" in trial.shell(init, 3)
+    trial.shell(f"mkdir new; {init}")
+
+
+# As a service
+
+# A target is given by its name or by its address.
+COMMANDS = (
+    "status", "stats", "ping", "verify", "log-level info", "lookup laptop",
+    "probe 192.0.2.1", "compare", "compare 192.0.2.1 pdns-2",
+    "sync example.org --from 192.0.2.1 --yes", "export powerdns 192.0.2.1",
+    "export bind pdns-1", "export knot pdns-2", "genkey other", "help",
+    "disable 192.0.2.2", "enable pdns-2", "wait --timeout 30 192.0.2.2",
+    "reload")
+
+
+def run_in_foreground(kea):
+    """Root leaves no file behind that the service could not use."""
+    kea.run("ddns-mux -n")
+    with subprocess.Popen(kea.enter("ddns-mux", "-d", "-p", "/run/trial.pid"),
+                          stderr=subprocess.PIPE) as process:
+        log = mux.Log(process.stderr)
+        try:
+            log.wait("notice: ready", LIMIT)
+            kea.run("kill -HUP $(cat /run/trial.pid)")
+            log.wait("reload: no setting has changed", LIMIT)
+        finally:
+            kea.shell("kill $(cat /run/trial.pid)")
+            log.thread.join(LIMIT)
+
+
+def obtain_lease(site):
+    client, *checks = guide.section("README 5")[0].commands
+    try:
+        site.command(client, "README 5")
+        wait_until(lambda: all(
+            holds(site.host(name), "100.2.0.192.in-addr.arpa", "PTR")
+            for name in ("pdns-1", "pdns-2")), LIMIT, "the lease is in DNS")
+        for check in checks:
+            site.command(check, "README 5")
+    finally:
+        site.host("laptop").run("dhcpcd -4 --exit eth0")
+
+
+def run_every_command(kea):
+    """Except init, which the example replaces."""
+    listed = re.findall(r'(?m)^    {"([a-z-]+)",', (
+        mux.ROOT / "src/muxctl/muxctl.c").read_text())
+    assert set(listed) - {c.split()[0] for c in COMMANDS} == {"init", "unmark"}
+    for command in COMMANDS:
+        kea.run(f"ddns-muxctl {command}")
+    kea.run("service ddns-mux reload && service ddns-mux stop")
+    assert "no ddns-mux is running" in kea.shell("ddns-muxctl").stdout
+    kea.run("ddns-muxctl unmark example.org --yes")
+
+
+def change_control_socket(kea):
+    kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "/run/ddns-mux/s";')
+    kea.restart("ddns-mux")
+    kea.run("ddns-muxctl ping && service ddns-mux reload")
+    kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "";')
+    kea.restart("ddns-mux")
+    assert "control_socket is turned off" in kea.shell("ddns-muxctl").stdout
+
+
+@needs.namespaces
+@needs.cgroups
+@pytest.mark.parametrize("origin", [
+    "source", pytest.param("package", marks=pytest.mark.slow)])
+def test_example_works_as_a_service(stack, origin):
+    site = Site(stack)
+    kea = site.hosts["kea"] = stack.enter_context(
+        BootedHost(site.network, "kea", ADDRESSES["kea"]))
+    kea.boot(stack)
+    kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    if origin == "source":
+        kea.systemd.install_from_source(
+            guide.figure("README 0", "make install"))
+        kea.run("test -f /usr/local/share/doc/ddns-mux/INSTALL.md")
+        # With this file, demo.sh and check.sh would refuse to build.
+        kea.run("test ! -e /usr/src/ddns-mux/config.status")
+    else:
+        kea.systemd.install()
+    kea.write(MUX_CONF, CONFIGURATION)
+    kea.run(CREATE_KEYS)
+    run_in_foreground(kea)
+    for step in 2, 3, 4:
+        site.follow(f"README {step}", merged_into_kea)
+    obtain_lease(site)
+    run_every_command(kea)
+    site.host("pdns-2").stop("pdns")
+    assert "A 192.0.2.100" in kea.shell("ddns-muxctl lookup laptop").stdout
+    change_control_socket(kea)

@@ -131,6 +131,12 @@ def section(name):
     return found
 
 
+def figure(name, word):
+    """Returns the text of the one block of a section that contains word."""
+    text, = (b.text for b in section(name) if word in b.text)
+    return text
+
+
 def faster_deletions(backend):
     """Returns the SQL statements and the PowerDNS setting of SERVERS 1.4."""
     texts = [b.text for b in section("SERVERS 1.4")]

@@ -69,6 +69,9 @@ namespaces = condition(
     IS_ROOT and succeeds("unshare", "--mount", "--net", "--uts", "sh", "-ec",
                          NAMESPACE_TRIAL),
     "no permission to create hosts from namespaces (CAP_SYS_ADMIN)")
+cgroups = condition(
+    succeeds("sh", "-c", 'test -w "$(findmnt -n -f -t cgroup2 -o TARGET)"'),
+    "no permission to create a cgroup, in which to boot systemd")
 # The daemon is not dumpable, so even its own user cannot inspect it.
 ptrace = condition(IS_ROOT and has_capabilities(CAP_SYS_PTRACE),
                    "no permission to inspect the daemon (CAP_SYS_PTRACE)")

@@ -2,7 +2,7 @@
 """Boots systemd as PID 1 of a container, in which to install ddns-mux.
 
 The root is an overlay of the host's, with the changes in memory. The container
-has only the units that the service needs, cannot change kernel settings, and
+has only the units of the service and of Kea, cannot change kernel settings, and
 shares the private network namespace of the tests."""
 import contextlib
 import json
@@ -15,9 +15,12 @@ import tempfile
 
 import mux
 from daemon_util import wait_for
+from hosts import SERVICES, Host
 from namespace import sh
 
 CONF = "/etc/ddns-mux/ddns-mux.conf"
+PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
+BUILD_LIMIT = 600
 
 # The argument is an empty directory.
 BOOT = r"""
@@ -43,11 +46,15 @@ umount -l /run/host-root
 # From here on, only the overlay is reachable.
 cd /lib/systemd
 rm -rf /etc/systemd /usr/local/lib/systemd system-generators /etc/ddns-mux \
-    /var/lib/ddns-mux /var/log/journal /var/www /usr/sbin/policy-rc.d
+    /var/lib/ddns-mux /var/log/journal /var/www /usr/sbin/policy-rc.d \
+    /usr/local/var /usr/local/etc/ddns-mux /usr/local/sbin/ddns-mux* \
+    /usr/src/ddns-mux
+! id _ddns-mux >/dev/null 2>&1 || userdel _ddns-mux
 mv system unused-units
 mkdir -p system/sysinit.target.wants /etc/systemd/system
 for unit in sysinit.target basic.target multi-user.target \
-    network-online.target systemd-journald.service systemd-journald.socket; do
+    network-online.target systemd-journald.service systemd-journald.socket \
+    kea-dhcp4-server.service kea-dhcp-ddns-server.service; do
     cp unused-units/$unit system
 done
 ln -s ../systemd-journald.service system/sysinit.target.wants
@@ -79,7 +86,7 @@ class SystemdHost:
         """Runs a command in the container, as root, and returns its output."""
         done = subprocess.run(
             ["nsenter", "--all", f"--target={self.pid}", *command],
-            env=dict(PATH="/usr/sbin:/usr/bin:/sbin:/bin"), text=True,
+            env=dict(PATH=PATH), text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             timeout=timeout, check=False)
         assert not check or done.returncode == 0, \
@@ -97,6 +104,17 @@ class SystemdHost:
             shutil.copy(program, self.path("/usr/sbin"))
         shutil.copytree(mux.ROOT / "debian", self.path("/run/debian"))
         self.run("sh", "-ec", INSTALL)
+
+    def install_from_source(self, script):
+        """Runs a script in a copy of the source tree."""
+        shutil.copytree(
+            mux.ROOT, self.path("/usr/src/ddns-mux"), symlinks=True,
+            ignore=lambda directory, names: [
+                name for name in names if directory == str(mux.ROOT)
+                and name.startswith(("build", ".git", "autom4te"))])
+        # The variables only shorten the build.
+        self.run("env", "-C", "/usr/src/ddns-mux", "CFLAGS=-O0",
+                 "MAKEFLAGS=-j2", "sh", "-ec", script, timeout=BUILD_LIMIT)
 
     def configure(self, targets, **settings):
         """Writes the configuration, with the package's user and paths."""
@@ -163,3 +181,26 @@ def boot():
         finally:
             for pid in mux.children(process.pid):
                 os.kill(pid, signal.SIGKILL)
+
+
+class BootedHost(Host):
+    """A host of the guides whose commands and services run under systemd."""
+
+    systemd = None
+
+    def boot(self, stack):
+        with self.as_origin():
+            self.systemd = stack.enter_context(boot())
+
+    def enter(self, *command):
+        if self.systemd is None:
+            return super().enter(*command)
+        return ["nsenter", "--all", f"--target={self.systemd.pid}", "env",
+                f"PATH={PATH}", *command]
+
+    def restart(self, name):
+        self.systemd.run("service", name, "restart")
+        # Kea's units do not wait until it listens.
+        if (ready := SERVICES[name].ready).startswith("$ "):
+            wait_for(lambda: self.shell(ready[2:]).returncode == 0,
+                     f"{name} does not start")

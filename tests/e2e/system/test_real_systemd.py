@@ -2,7 +2,6 @@
 """The Debian package's unit under a real systemd, without overrides, and an
 installation from source."""
 import re
-import shutil
 
 import pytest
 
@@ -196,29 +195,14 @@ def test_documented_output_file_is_readable(host, targets, setting, document):
 
 # Installation from source
 
-BUILD_LIMIT = 600
-REMOVE_PACKAGE = """
-userdel _ddns-mux
-rm -r /etc/ddns-mux /run/ddns-mux /usr/sbin/ddns-mux /usr/sbin/ddns-muxctl \\
-    /lib/systemd/system/ddns-mux.service
-rm -rf /usr/local/var /usr/local/etc/ddns-mux /usr/src/ddns-mux
-"""
 
-
-def test_plain_installation_from_source_works(host, targets):
-    """doc/INSTALL.md 1, with and without systemd."""
+def test_plain_installation_from_source_works(stack, targets):
+    """doc/INSTALL.md 1: the default paths, with and without systemd."""
     def shell(script):
-        return host.run("sh", "-ec", f"PATH=/usr/local/sbin:$PATH\n{script}",
-                        timeout=BUILD_LIMIT)
-    shell(REMOVE_PACKAGE)
-    shutil.copytree(mux.ROOT, host.path("/usr/src/ddns-mux"), symlinks=True,
-                    ignore=lambda directory, names: [
-                        name for name in names if directory == str(mux.ROOT)
-                        and name.startswith(("build", ".git", "autom4te"))])
-    prepare, install = (block.text for block in guide.section("INSTALL 1"))
-    shell(re.search(r"(?m)^useradd .*", prepare)[0])
-    # These only shorten the build.
-    shell("export CFLAGS=-O0 MAKEFLAGS=-j2; cd /usr/src/ddns-mux\n" + install)
+        return host.run("sh", "-ec", script)
+    host = stack.enter_context(systemd_host.boot())
+    host.install_from_source(re.sub(r" --\w+dir=\S+", "",
+                                    guide.figure("README 0", "make install")))
     shell("ddns-muxctl init --zone example.org one=192.0.2.1; ddns-mux -n")
     host.path("/usr/local/etc/ddns-mux/ddns-mux.conf").write_text(re.sub(
         r'(user|control_socket|state_dir) = "";', "",
