@@ -27,7 +27,7 @@
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/sync_audit.h"
 
-#define USAGE "usage: ddns-muxctl [options] [command [arguments]]\n"
+#define USAGE "usage: ddns-muxctl [options] [command [arguments]] | -V\n"
 #define OPERANDS_ANY SIZE_MAX
 #define ZONE_OPTIONS_MAX 1024
 
@@ -75,10 +75,9 @@ is_json(const struct invocation *invocation)
 	return (invocation->options & OPT_JSON) != 0;
 }
 
-/* Returns the configuration, or NULL after printing why it cannot be loaded.
- * is_required: the command fails in that case. */
+/* Returns the configuration, or NULL after printing why it cannot be loaded. */
 static struct conf *
-load_conf(const struct invocation *invocation, bool is_required)
+load_conf(const struct invocation *invocation)
 {
 	struct conf *conf;
 
@@ -92,7 +91,7 @@ load_conf(const struct invocation *invocation, bool is_required)
 	}
 	conf =
 	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
-	if (conf == NULL && is_required && is_json(invocation))
+	if (conf == NULL && is_json(invocation))
 		(void)ctl_client_fail(
 		    invocation->file, "cannot load the configuration");
 	return conf;
@@ -175,19 +174,17 @@ static int
 run_request(const struct invocation *invocation)
 {
 	unsigned given = invocation->options & (OPT_FILE | OPT_SOCKET);
-	bool is_required = given == OPT_FILE;
 	bool may_have_moved = given == 0 &&
 			      access(invocation->socket, F_OK) == -1 &&
 			      access(invocation->file, R_OK) == 0;
-	struct conf *conf = NULL;
+	struct conf *conf;
 	int status;
 
-	if (is_required || may_have_moved)
-		conf = load_conf(invocation, is_required);
-	if (conf == NULL && is_required)
-		return EXIT_CTL_ERROR;
-	if (conf == NULL)
+	if (given != OPT_FILE && !may_have_moved)
 		return send_request(invocation, invocation->socket);
+	conf = load_conf(invocation);
+	if (conf == NULL)
+		return EXIT_CTL_ERROR;
 	if (conf->control_socket[0] == '\0')
 		status = ctl_client_fail(
 		    invocation->file, "control_socket is turned off");
@@ -204,7 +201,7 @@ static int
 run_in_session(const struct invocation *invocation,
     int (*run)(struct session *session, const struct invocation *invocation))
 {
-	struct conf *conf = load_conf(invocation, true);
+	struct conf *conf = load_conf(invocation);
 	struct addr_table *addrs = NULL;
 	struct session *session = NULL;
 	int status;
@@ -338,7 +335,7 @@ run_init(const struct invocation *invocation)
 static int
 run_export(const struct invocation *invocation)
 {
-	struct conf *conf = load_conf(invocation, true);
+	struct conf *conf = load_conf(invocation);
 	int status;
 
 	if (conf == NULL)

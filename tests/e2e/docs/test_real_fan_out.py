@@ -170,6 +170,8 @@ def change_control_socket(kea):
     kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "/run/ddns-mux/s";')
     kea.restart("ddns-mux")
     kea.run("ddns-muxctl ping && service ddns-mux reload")
+    kea.write(MUX_CONF, "typo")
+    assert kea.shell("ddns-muxctl reload").stdout.endswith("syntax error\n")
     kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "";')
     kea.restart("ddns-mux")
     assert "control_socket is turned off" in kea.shell("ddns-muxctl").stdout
