@@ -55,6 +55,12 @@ cat >>"$root/expected" <<-END
 	./usr/local/share/doc/ddns-mux/ddns-mux.conf.example
 	./usr/local/share/doc/ddns-mux/ddns-mux.rules.yml
 	./usr/local/share/doc/ddns-mux/grafana.json
+	./usr/local/share/doc/ddns-mux/subzone-gmysql.conf
+	./usr/local/share/doc/ddns-mux/subzone-gmysql.sql
+	./usr/local/share/doc/ddns-mux/subzone-gpgsql.conf
+	./usr/local/share/doc/ddns-mux/subzone-gpgsql.sql
+	./usr/local/share/doc/ddns-mux/subzone-gsqlite3.conf
+	./usr/local/share/doc/ddns-mux/subzone-gsqlite3.sql
 	./usr/local/share/man/man5/ddns-mux.conf.5
 	./usr/local/share/man/man8/ddns-mux.8
 	./usr/local/share/man/man8/ddns-muxctl.8

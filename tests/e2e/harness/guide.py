@@ -139,10 +139,8 @@ def figure(name, word):
 
 def faster_deletions(backend):
     """Returns the SQL statements and the PowerDNS setting of SERVERS 1.4."""
-    texts = [b.text for b in section("SERVERS 1.4")]
-    at = next(i for i, text in enumerate(texts)
-              if text.startswith(f"g{backend}-"))
-    return re.search("(?s)(CREATE|ALTER) .*;", texts[at - 1])[0], texts[at]
+    return [pathlib.Path(ROOT, f"conf/subzone-g{backend}.{suffix}").read_text()
+            for suffix in ("sql", "conf")]
 
 
 def sections():
