@@ -12,7 +12,8 @@ import pytest
 import guide
 import lived_in
 from guide_site import (ADDRESSES, D2, D2_CONF, MUX_CONF, ZONES, Leases,
-                        compare, follows, one_more_target, steps_to_add)
+                        change_key_of_kea, compare, follows, one_more_target,
+                        steps_to_add)
 from guide_site import fixture_empty_site  # noqa: F401
 from hosts import LIMIT
 from lived_in import (DRIFTED, KEYS, NEW, NS1, NS2, NS3, SECONDARY, SECRETS,
@@ -46,6 +47,7 @@ def merged(old, part):
     if part.startswith('"dns-server-timeout"'):
         timeout, servers = part.split("\n", 1)
         assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
+        servers = re.sub(r"({.*}), \.\.\.", ", ".join([r"\1"] * 10), servers)
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
     if part.startswith("{ name"):
         return one_more_target(old, part)
@@ -468,22 +470,7 @@ def test_key_of_kea_cannot_delete_an_srv_record(empty_site, mode):
     assert owners(site, NS1) & {owner, lease["name"]} == {owner}
 
 
-def change_key_of_kea(site):
-    """Follows MAINTENANCE 3.1 with the site's own name for the old key."""
-    old, = re.findall(r"(?s)incoming_tsig = (.*?});",
-                      site.kea.run(f"cat {MUX_CONF}"))
-    new = re.sub("dhcp|kea-ddns-key", "kea-2027", old)
-    entries = iter((f"( {old}, {new} )", new))
-    site.mark()
-    for block in guide.section("MAINTENANCE 3.1"):
-        site.do(guide.renamed(block, **{"key kea-ddns-key": "key dhcp"}),
-                lambda text, _: re.sub(
-                    r"(?s)(incoming_tsig = ).*?(;\n\n)",
-                    rf"\1{next(entries)}\2", text))
-    site.wait_log("DCTL_CONFIG_COMPLETE")
-
-
-# For each program, what MAINTENANCE 3.5 says to delete from its files.
+# For each program, what MAINTENANCE 3.3 says to delete from its files.
 KEY_REMOVALS = {
     "pdns": {},
     "bind": {"/etc/bind/named.conf.options": r"key dhcp \{.*",
@@ -493,19 +480,19 @@ KEY_REMOVALS = {
 
 @pytest.mark.parametrize("program, number", zip(KEY_REMOVALS,
                                                 ("3.1", "3.2", "3.3")))
-@follows("MAINTENANCE 3.5")
+@follows()
 def test_old_key_of_kea_is_removed_from_the_server(empty_site, program, number):
     site = empty_site
-    blocks = dict(zip(KEY_REMOVALS,
-                      map(site.take, guide.section("MAINTENANCE 3.5"))))
     lived_in.populate(site, program, SECONDARY)
     follow(site, "2", number, "4")
-    change_key_of_kea(site)
+    change_key_of_kea(site, site.lease)
     before = rights(site, OTHERS)
     assert ("kea", "ns1", "dhcp.", ZONES[0], "update") in before
     for path, pattern in KEY_REMOVALS[program].items():
         site.edit(path, functools.partial(re.sub, pattern, ""), "ns1")
-    site.do(blocks[program])
+    site.host("ns1").run({"pdns": "pdnsutil delete-tsig-key dhcp",
+                          "bind": "rndc reconfig",
+                          "knot": "knotc reload"}[program])
     eventually(lambda: rights(site, OTHERS),
                {right for right in before if right[1:3] != ("ns1", "dhcp.")})
     assert site.lease() == "ADD_SUCCEEDED"
@@ -619,7 +606,7 @@ def test_kea_gets_a_key_without_losing_a_lease(empty_site, program, number):
 class Signing:
     """Follows the recipes for a signed zone. A subclass has the blocks of one
     program: `sign`, `copy` and `turn_on` are the steps of MAINTENANCE 2.3, and
-    `allow` lets ddns-mux update ns2."""
+    `allow` lets ddns-mux update ns2. `list_keys` prints the private keys."""
 
     def __init__(self, site):
         self.site, self.previous = site, "www.example.org."
@@ -670,6 +657,7 @@ class Signing:
 
 class PowerDnsSigning(Signing):
     program, first_server = "pdns", "3.1"
+    list_keys = "sqlite3 /var/lib/powerdns/*3 'SELECT id FROM cryptokeys'"
     sign, copy, turn_on = [PDNS_SIGN], [PDNS_COPY], [PDNS_TURN_ON]
     allow = [NS2_EXPORT]
     turn_on_and_allow = turn_on + allow
@@ -687,6 +675,7 @@ class PowerDnsSigning(Signing):
 
 class BindSigning(Signing):
     program, first_server = "bind", "3.2"
+    list_keys = "find /var/cache/bind /var/lib/bind -name '*.private'"
     sign, copy = [BIND_POLICY, BIND_RELOAD], [BIND_COPY]
     turn_on = [guide.renamed(block, ns1="ns2") for block in sign]
     allow = steps_for_ns2(first_server)
@@ -712,6 +701,7 @@ class InlineBindSigning(BindSigning):
 
 class KnotSigning(Signing):
     program, first_server = "knot", "3.3"
+    list_keys = "find /var/lib/knot -name '*.pem'"
     sign, copy = [KNOT_POLICY, KNOT_RELOAD], [KNOT_COPY]
     turn_on = [guide.renamed(block, ns1="ns2", off="on") for block in sign]
     allow = steps_for_ns2(first_server)
@@ -756,7 +746,9 @@ def test_signed_zone_validates_after_promoting_and_backing_out(
     compare(site)
     assert_no_alarm(site)
     follow(site, "6.1")
+    assert site.host("ns2").run(kind.list_keys)
     steps.demote()
+    assert not site.host("ns2").run(kind.list_keys)
     steps.check()
 
 

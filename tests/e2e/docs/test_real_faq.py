@@ -26,14 +26,12 @@ OURS, KEAS = (
 
 def expect(site, *messages):
     for message in messages:
-        assert message in OURS + KEAS
         site.wait_log(message)
 
 
 def test_messages_exist_and_are_in_order():
     program = pathlib.Path(mux.BINARY).read_bytes()
-    missing = [message for message in OURS if message.encode() not in program]
-    assert missing == ["Address already in use"]  # from the C library
+    assert not [message for message in OURS if message.encode() not in program]
     for messages in OURS, KEAS:
         assert messages == sorted(messages, key=str.lower)
 

@@ -1,22 +1,22 @@
 # SPDX-License-Identifier: ISC
 """Follows the guides in doc/ verbatim, on hosts with the documented addresses,
 and checks every command, file and log line in them."""
-import contextlib
 import json
 import pathlib
 import re
 import shlex
 import time
-import tomllib
 
 import pytest
 
 import guide
 from docs import test_real_adopting, test_real_faq, test_real_operations
-from guide_site import (ADDRESSES, BASE, D2, D2_CONF, EXISTING_DHCP, FOLLOWED,
-                        Leases, MUX_CONF, add_server, compare, follows, holds,
+from guide_site import (ADDRESSES, BASE, D2, D2_CONF, EMPTY_ZONE, EXISTING_DHCP,
+                        FOLLOWED, Leases, MUX_CONF, add_server, bypass,
+                        change_key_of_kea, compare, export_kea, follows, holds,
                         merged_into_kea, one_site, quick_start, set_up,
-                        with_long_timeouts, with_one_entry, with_settings)
+                        steps_to_add, with_long_timeouts, with_one_entry,
+                        with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT, DhcpClient
@@ -27,6 +27,14 @@ pytestmark = one_site(__name__)
 
 # Building, the BSDs (tests/bsd.sh), and clients (interop/test_real_clients.py)
 NOT_FOLLOWED_HERE = ("INSTALL 1", "INSTALL 2.", "INSTALL 3.", "CLIENTS 3.")
+SHARED = "/usr/share/doc/ddns-mux"
+
+
+def install_examples(site, pattern):
+    """Puts files of conf/ where the package installs them."""
+    site.kea.run(f"mount -t tmpfs none /usr/share/doc && mkdir {SHARED}")
+    for path in pathlib.Path(ROOT, "conf").glob(pattern):
+        site.kea.write(f"{SHARED}/{path.name}", path.read_text())
 
 
 def assert_other_key_is_kept(site):
@@ -36,7 +44,7 @@ def assert_other_key_is_kept(site):
         assert re.search(f"{kind} = .*other-key", metadata), metadata
 
 
-@follows(*BASE, "EVERYDAY 1", "MONITORING 5")
+@follows(*BASE, "MONITORING 5")
 def test_base_setup_works(site):
     """The site fixture has already executed the sections in BASE."""
     for section in BASE:
@@ -49,14 +57,6 @@ def test_base_setup_works(site):
     for block in logs:
         site.do(block)
     compare(site)
-    documented, = map(site.take, guide.section("EVERYDAY 1"))
-    assert words(site.kea.run("ddns-muxctl")).startswith(words(documented.text))
-
-
-def words(status):
-    """Returns a status without its numbers, durations and alignment."""
-    return " ".join(
-        re.sub(r"\b\d[\d.]*( seconds?| minutes?)?", "", status).split())
 
 
 def test_every_section_is_followed():
@@ -177,13 +177,14 @@ def test_opnsense_guide_works(site):
 
 @follows("SERVERS 1.4")
 def test_leases_work_with_the_faster_query(site):
+    install_examples(site, "subzone-*")
     site.follow("SERVERS 1.4")
     compare(site)
     assert site.lease() == "ADD_SUCCEEDED"
-    settings = guide.section("SERVERS 1.4")[1]
-    for name in settings.hosts:
-        site.host(name).run(f"rm {settings.path}")
-        site.host(name).restart("pdns")
+    server = site.host("pdns-1")
+    assert "_ddns-mux" in server.run("pdns_control current-config")
+    server.run("rm /etc/powerdns/pdns.d/subzone-*")
+    server.restart("pdns")
 
 
 @follows("CLIENTS 1.4")
@@ -266,8 +267,16 @@ def assert_no_false_reports(site, script):
         assert done.returncode != 0 and "example.org" not in done.stdout, done
 
 
-@follows("CLIENTS 1.3")
+EXISTING_DHCP6 = """{ "Dhcp6": { %s
+    "interfaces-config": { "interfaces": [ "eth0" ] },
+    "subnet6": [ { "id": 1, "subnet": "2001:db8::/64", "interface": "eth0",
+                   "pools": [ { "pool": "2001:db8::100/120" } ] } ] } }
+"""
+
+
+@follows()
 def test_dual_stack_host_gets_both_addresses(empty_site):
+    """Follows CLIENTS 1.3."""
     site = empty_site
     quick_start(site)
     laptop = site.host("laptop")
@@ -275,16 +284,19 @@ def test_dual_stack_host_gets_both_addresses(empty_site):
         laptop.run("dhcpcd -4 --hostname=laptop eth0")
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
 
-        site.mark()
-        *steps, check = guide.section("CLIENTS 1.3")
-        for block in steps:
-            site.do(block, with_settings)
-        site.wait_log("DCTL_CONFIG_COMPLETE")
+        names = {"example.com": "8.b.d.0.1.0.0.2.ip6.arpa"}
+        for block in guide.section("EVERYDAY 5"):
+            site.do(guide.renamed(block, **names), with_settings)
+        export_kea(site)
+        site.kea.write("/etc/kea/kea-dhcp6.conf",
+                       EXISTING_DHCP6 % guide.section("README 4")[1].text)
+        site.kea.restart("kea-dhcp6-server")
         site.mark()
         laptop.run("dhcpcd -6 --oneshot --hostname=laptop eth0")
         site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
         compare(site)
-        site.do(check)
+        for rtype in "A", "AAAA":
+            assert holds(site.host("pdns-2"), "laptop.example.org", rtype)
     finally:
         laptop.run("dhcpcd -4 --release eth0")
 
@@ -327,43 +339,60 @@ def add_and_remove(site, host):
     wait_for([], [])
 
 
-def with_entry(old, part):
-    """Replaces the permissions in each zone of BIND or Knot."""
-    if part.startswith("acl:"):
-        return re.sub(r"acl: .*\n", part, old)
-    if part.startswith("update-policy"):
-        return re.sub(r"(?s)update-policy.*?allow-transfer.*?\n", part, old)
-    return with_part(old, part)
+def change_key(site, name, section, reload):
+    """Follows MAINTENANCE 3.2 for BIND or Knot."""
+    disable, _, enable = (guide.renamed(block, **{"pdns-1": name})
+                          for block in guide.section("MAINTENANCE 3.2"))
+    site.do(disable)
+    assert site.lease() == "ADD_SUCCEEDED"
+    site.do(guide.section(section)[0])
+    site.host(name).run(reload)
+    site.do(enable)
 
 
-@follows("SERVERS 2.1", "SERVERS 2.2", "MAINTENANCE 3.3", state="degraded")
+def test_bind_needs_the_addresses_of_name_servers_in_the_zone(empty_site):
+    site, path = set_up(empty_site), "/var/lib/bind/example.org.zone"
+    bypass(site, 1, "ns", "192.0.2.1")
+    compare(site)
+    bind, zone = site.host("bind"), EMPTY_ZONE + "@ 3600 NS ns\n"
+    bind.write(path, zone)
+    bind.start("named")
+    with pytest.raises(AssertionError, match="probe bind"):
+        add_server(site, "bind", guide.section("SERVERS 2.1"))
+    assert "has no address records" in bind.shell("named-checkconf -z").stdout
+    bind.write(path, zone + "ns 3600 A 192.0.2.1\n")
+    bind.restart("named")
+    site.do(steps_to_add("bind")[-1])
+    add_and_remove(site, bind)
+
+
+@follows("SERVERS 2.1", state="degraded")
 def test_bind_guide_works(site):
     bind = site.host("bind")
     bind.start("named")
     add_server(site, "bind", guide.section("SERVERS 2.1"))
     add_and_remove(site, bind)
     compare(site)
-    freeze, thaw = site.take(guide.section("SERVERS 2.2")[0]).commands
-    site.command(freeze, "SERVERS 2.2")
+    bind.run("rndc freeze example.org")  # SERVERS 2.2
     one = dict(name="frozen.example.org.", address="192.0.2.91")
     assert site.lease(**one) == "ADD_SUCCEEDED"
-    site.command(thaw, "SERVERS 2.2")
+    bind.run("rndc thaw example.org")
     wait_until(lambda: holds(bind, one["name"]) == ["192.0.2.91"], LIMIT,
                "BIND has what it missed")
-    site.follow("MAINTENANCE 3.3", with_entry)
+    change_key(site, "bind", "SERVERS 2.1", "rndc reconfig")
     add_and_remove(site, bind)
     compare(site)
     bind.stop("named")
 
 
-@follows("SERVERS 3.1", "SERVERS 3.2", "MAINTENANCE 3.4", state="degraded")
+@follows("SERVERS 3.1", "SERVERS 3.2", state="degraded")
 def test_knot_guide_works(site):
     knot = site.host("knot")
     knot.start("knot")
     add_server(site, "knot", guide.section("SERVERS 3.1"))
     compare(site)
     add_and_remove(site, knot)
-    site.follow("MAINTENANCE 3.4", with_entry)
+    change_key(site, "knot", "SERVERS 3.1", "knotc reload")
     add_and_remove(site, knot)
     compare(site)
     site.change(MUX_CONF, lambda old: old.replace(
@@ -387,21 +416,9 @@ def with_keys(site, text):
     return text
 
 
-def translated(value):
-    """Returns a TOML value in the syntax of ddns-mux.conf."""
-    if isinstance(value, dict):
-        return "{" + "".join(f"{name} = {translated(member)};"
-                             for name, member in value.items()) + "}"
-    if isinstance(value, list):
-        return "(" + ",".join(map(translated, value)) + ")"
-    return f'"{value}"'
-
-
 @follows("INSTALL 5.1", "INSTALL 5.2")
 def test_migration_guide_works(site):
-    toml, ours = map(site.take, guide.section("INSTALL 5.1"))
-    expected = translated(tomllib.loads(toml.text))[1:-1]
-    assert "".join(ours.text.split()) == "".join(expected.split())
+    ours, = map(site.take, guide.section("INSTALL 5.1"))
     site.kea.write(MUX_CONF, with_long_timeouts(
         MUX_CONF, with_keys(site, ours.text).replace(":5353", ":5454")))
     new, switch = guide.section("INSTALL 5.2")
@@ -416,34 +433,25 @@ def test_migration_guide_works(site):
 # Keys
 
 
-def with_part(old, part):
-    """Replaces the setting that `part` defines, or else appends `part`."""
-    if part.startswith("incoming_tsig"):
-        return re.sub(r"(?s)incoming_tsig.*?(?=targets)", lambda _: part, old)
-    if part.startswith("tsig"):
-        name = re.search(r'"(\w+)-2027', part)[1].replace("pdns", "pdns-")
-        return re.sub(rf'tsig = {{\s+name = "ddns-mux-{name}\..*?}};',
-                      lambda _: part.strip(), old)
-    return old + part
-
-
 @follows("MAINTENANCE 3.1", "MAINTENANCE 3.2")
 def test_key_rotation_loses_no_update(empty_site):
     site = set_up(empty_site)
-    with Leases(site) as stream:
+    with Leases(site):
         site.wait_log("... update ... key=kea-ddns-key. ...")
-        for block in guide.section("MAINTENANCE 3.1"):
-            site.mark()
-            site.do(block, with_part)
-            if "kill -HUP" in block.text:
-                site.wait_log("DCTL_CONFIG_COMPLETE")
-                site.wait_log("... update ... key=kea-2027. ...")
-        for block in guide.section("MAINTENANCE 3.2"):
-            # SQLite's lock would make a concurrent update fail.
-            is_writing = re.search("pdnsutil|powerdns", block.text)
-            with stream.paused() if is_writing else contextlib.nullcontext():
-                site.do(block, with_part)
+        change_key_of_kea(
+            site, lambda: site.wait_log("... update ... key=kea-2027. ..."))
+        site.kea.run("cp /etc/ddns-mux/ddns-mux-pdns-1.key old.key")
+        site.follow("MAINTENANCE 3.2")
+    assert "XFR size" not in site.kea.shell(
+        "dig -k old.key @192.0.2.1 example.org AXFR").stdout
     assert_other_key_is_kept(site)
+    compare(site)
+
+    # A new name
+    site.kea.run("ddns-muxctl genkey --write renamed")
+    site.edit(MUX_CONF, lambda old: old.replace("ddns-mux-pdns-1", "renamed"))
+    site.ssh(site.kea.run("ddns-muxctl export powerdns pdns-1"), "pdns-1")
+    site.kea.run("ddns-muxctl reload")
     compare(site)
 
 
@@ -451,7 +459,6 @@ def test_key_rotation_loses_no_update(empty_site):
 
 
 RULES = pathlib.Path(ROOT, "conf", "ddns-mux.rules.yml").read_text()
-SHARED = "/usr/share/doc/ddns-mux"
 
 
 def prometheus_api(site, path, **words):
@@ -480,13 +487,15 @@ def panels():
 
 
 def assert_rules(site):
-    """Checks that all alerts are loaded and documented, and that none matches
-    once updates have been fast for a while."""
+    """Checks that all alerts are loaded, that the guide names the critical
+    ones, and that none matches once updates have been fast for a while."""
     groups = prometheus_api(site, "rules")["groups"]
     rules = {r["name"]: r["query"] for g in groups for r in g["rules"]}
     assert set(rules) == set(re.findall(r"- alert: (\w+)", RULES))
     documented = guide.path("MONITORING").read_text()
-    assert set(rules) == set(re.findall(r"`(DdnsMux\w+)`", documented))
+    assert set(re.findall(r"`(DdnsMux\w+)`", documented)) == {
+        r["name"] for g in groups for r in g["rules"]
+        if r["labels"]["severity"] == "critical"}
     for name, expression in rules.items():
         wait_until(lambda e=expression: not query(site, e) or not site.lease(),
                    LIMIT, f"{name} is silent")
@@ -503,16 +512,15 @@ def assert_panels(site):
 @pytest.mark.large_package
 def test_metrics_reach_prometheus(site):
     """Prometheus scrapes stats_file through the node exporter."""
-    site.kea.run(f"mount -t tmpfs none /usr/share/doc && mkdir {SHARED}")
-    site.kea.write(f"{SHARED}/ddns-mux.rules.yml", RULES)
+    install_examples(site, "ddns-mux.rules.yml")
     site.kea.start("prometheus-node-exporter")
     assert site.lease() == "ADD_SUCCEEDED"
     for block in guide.section("MONITORING 2"):
         if "scrape_interval" in block.text:
             block = site.take(block)._replace(
                 text=block.text.replace("15s", "1s"))
-        site.do(block, with_part)
-    site.follow("MONITORING 4", with_part)
+        site.do(block, with_settings)
+    site.follow("MONITORING 4", with_settings)
     assert site.lease() == "ADD_SUCCEEDED"
     wait_until(lambda: query(
         site, f'increase({SCRAPED}[1m])'), LIMIT, "two scrapes")

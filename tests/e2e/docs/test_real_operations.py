@@ -7,9 +7,9 @@ import pytest
 
 import guide
 from guide_site import (D2_CONF, D2_SECRET, EMPTY_ZONE, MUX_CONF, ZONES,
-                        Leases, bypass, compare, follows, holds,
-                        one_more_target, one_site, quick_start, set_up,
-                        steps_to_add, with_settings)
+                        Leases, bypass, compare, export_kea, follows, holds,
+                        merged_into_kea, one_more_target, one_site, quick_start,
+                        set_up, steps_to_add, with_settings)
 from guide_site import (fixture_base, fixture_empty_site,  # noqa: F401
                         fixture_site)
 from hosts import LIMIT
@@ -73,10 +73,9 @@ def test_server_is_added_and_removed(site):
     site.follow("SERVERS 1.1")
     site.follow("MAINTENANCE 1.2", one_more_target)
     assert holders(site, before, servers) == servers
-    wait, reload = guide.section("MAINTENANCE 1.5")
-    site.do(wait)
+    compare(site)
     site.kea.write(MUX_CONF, site.kept[MUX_CONF])
-    site.do(reload)
+    site.follow("MAINTENANCE 1.5")
     assert holders(site, add(site, "after"), servers) == SERVERS
     site.discard("pdns-3")
 
@@ -104,7 +103,8 @@ def test_replaced_server_is_filled(site):
 def restore(site, section):
     """Adds one name and removes another between a backup and its restore.
     Returns the servers that have each in the end."""
-    backup, load = guide.section(section)
+    backup = guide.section("MAINTENANCE 1.4")[0]
+    load = guide.section(section)[-1]
     removed = add(site, f"removed-{section[-3]}")
     site.do(backup)
     add(site, f"removed-{section[-3]}", "remove")
@@ -179,11 +179,6 @@ def stored(site, text, zone="example.org"):
         text in line for line in records(site.host(each), zone)))
 
 
-def serial(site, zone="example.org"):
-    soa = site.host("pdns-1").run(f"pdnsutil list-zone {zone} | grep SOA")
-    return int(soa.split()[-5])
-
-
 def mail_addresses(site):
     return [line.split()[-1] for each in SERVERS
             for line in records(site.host(each)) if line.startswith("mail.")]
@@ -230,6 +225,7 @@ def test_mass_deletion_is_reverted(empty_site):
 @one_site(__name__)
 @follows("MAINTENANCE 1.7")
 def test_edit_source_is_moved(site):
+    compare(site)
     site.follow("MAINTENANCE 1.7", with_settings)
     bypass(site, 2, "second", "192.0.2.6")
     compare(site)
@@ -247,30 +243,26 @@ def deploy_zone_files(site):
     kept = EMPTY_ZONE + "kept A 198.51.100.31\n"
     old = kept + "moved A 198.51.100.32\ngone TXT bye\n"
     new = kept + "moved A 198.51.100.33\nnew TXT hello\n"
-    load, send = guide.section("MAINTENANCE 2.4")
+    send, = guide.section("MAINTENANCE 2.4")
     add_admin_key(site)
     lease = add(site, "undisturbed")
     for previous, text in ((EMPTY_ZONE, old), (old, new)):
-        site.host("pdns-1").write("/root/example.com.zone", text.replace(
-            "hostmaster 1 ", f"hostmaster {serial(site, 'example.com') + 1} "))
-        site.do(load)
         site.kea.write(f"{site.kea.directory}/example.org.old", previous)
         site.kea.write(f"{site.kea.directory}/example.org.new", text)
         site.do(send)
     compare(site)
-    for zone in ("example.com", "example.org"):
-        for text in ("198.51.100.31", "198.51.100.33", "hello"):
-            assert stored(site, text, zone) == SERVERS
-        for text in ("198.51.100.32", "bye"):
-            assert not stored(site, text, zone)
+    for text in ("198.51.100.31", "198.51.100.33", "hello"):
+        assert stored(site, text) == SERVERS
+    for text in ("198.51.100.32", "bye"):
+        assert not stored(site, text)
     assert holders(site, lease) == SERVERS
 
 
 @one_site(__name__)
-@follows("EVERYDAY 5", "MAINTENANCE 2.4")
+@follows("EVERYDAY 5", "CLIENTS 1.1", "MAINTENANCE 2.4")
 def test_zone_is_added_and_deployed(site):
     site.follow("EVERYDAY 5", with_settings)
-    site.wait_log("DCTL_CONFIG_COMPLETE")
+    export_kea(site)
     assert holders(site, add(site, "plain", zone="example.com")) == SERVERS
     deploy_zone_files(site)
 
@@ -279,16 +271,28 @@ def test_zone_is_added_and_deployed(site):
 def test_branch_has_a_server_of_its_own(empty_site):
     site, servers = set_up(empty_site), (*SERVERS, "pdns-3")
     site.follow("SERVERS 1.1")
-    site.follow("MAINTENANCE 2.5",
-                lambda old, part: old[:old.index("targets = (")] + part)
-    site.mark()
-    site.do(guide.section("EVERYDAY 5")[-1])
-    site.wait_log("DCTL_CONFIG_COMPLETE")
+    site.host("pdns-3").run(
+        "pdnsutil create-zone branch.example.org ns.example.net")
+    branch, others = site.take(
+        *guide.section("MAINTENANCE 2.5")).text.splitlines()
+    site.edit(MUX_CONF, lambda old: old.replace("address =",
+                                                f"{others} address ="))
+    site.follow("MAINTENANCE 1.2", lambda old, part: one_more_target(
+        old, part.replace("address =", f"{branch} address =")))
+    export_kea(site)
     assert holders(site, add(site, "main"), servers) == SERVERS
     name = add(site, "desk", zone="branch.example.org")
     assert holders(site, name, servers) == ("pdns-3",)
     assert stored(site, name[:-1], ZONES[1]) == SERVERS
     site.kea.run(f"ddns-muxctl lookup {name} && ddns-muxctl probe")
+
+
+def turn_off_sync(site):
+    compare(site)
+    site.edit(MUX_CONF,
+              lambda old: with_settings(old, f'sync_zones = "{ZONES[1]}";'))
+    site.kea.run("ddns-muxctl reload")
+    site.follow("MAINTENANCE 5.1")
 
 
 @one_site(__name__)
@@ -298,7 +302,7 @@ def test_backing_out_deletes_only_the_bookkeeping_records(site):
     before = records(site.host("pdns-1"))
     metadata = {line for line in before if "_ddns-mux" in line}
     assert {line.split()[3] for line in metadata} == {"TXT", "CNAME"}
-    site.follow("MAINTENANCE 5.1", with_settings)
+    turn_off_sync(site)
     for name in SERVERS:
         assert records(site.host(name)) == before - metadata
     assert site.lease() == "ADD_SUCCEEDED"
@@ -317,18 +321,34 @@ def test_backing_out_deletes_only_the_bookkeeping_records(site):
 
 
 @one_site(__name__)
-@follows("MAINTENANCE 2.2")
+@follows()
 def test_sync_is_enabled_for_zones_that_differ(site):
-    site.follow("MAINTENANCE 5.1", with_settings)
+    """Follows MAINTENANCE 2.2."""
+    turn_off_sync(site)
     for number, label in enumerate(("scanner", "plotter"), 1):
         bypass(site, number, label, f"192.0.2.{number + 6}")
-    site.follow("MAINTENANCE 2.2", with_settings)
+    sync = "ddns-muxctl sync example.org --yes --from"
+    site.kea.run(f"{sync} pdns-2 --name plotter.example.org && {sync} pdns-1")
+    site.kea.write(MUX_CONF, site.kept[MUX_CONF])
+    site.kea.run("ddns-muxctl reload")
+    compare(site)
     for label in ("scanner", "plotter"):
         assert holders(site, f"{label}.example.org") == SERVERS
     assert any("_ddns-mux" in line for line in records(site.host("pdns-2")))
 
 
 # Two hosts, after the quick start
+
+
+def repeat_on_kea_2(site, *blocks):
+    for block in blocks:
+        site.do(guide.renamed(block, **{"kea#": "kea-2#"}))
+
+
+def add_second_daemon(site):
+    site.follow("HA 1.1")
+    repeat_on_kea_2(site, *guide.section("README 2"),
+                    *guide.section("README 3"))
 
 
 def wait_dhcp_log(site, block, *names):
@@ -342,14 +362,16 @@ def wait_dhcp_log(site, block, *names):
 def test_standby_registers_a_client(empty_site):
     site = empty_site
     quick_start(site)
-    site.follow("HA 1.1")
+    add_second_daemon(site)
     *steps, formed = map(site.take, guide.section("HA 1.2"))
+    repeat_on_kea_2(site, guide.section("README 4")[0])
     for block in steps:
-        site.do(block)
+        site.do(block, merged_into_kea)
     assert len({site.secret("kea-ddns-key.key", host)
                 for host in ("kea", "kea-2")}) == 2
     wait_dhcp_log(site, formed, "kea", "kea-2")
-    stop, down, lease, start = map(site.take, guide.section("HA 1.3"))
+    lease = guide.section("README 5")[0]
+    stop, down, start = map(site.take, guide.section("HA 1.3"))
     site.do(stop)
     wait_dhcp_log(site, down, "kea-2")
     client, *checks = lease.commands
@@ -372,19 +394,29 @@ def with_address(old, part):
                          old)
 
 
-def wait_for_address(host):
-    wait_until(lambda: "192.0.2.12/" in host.run("ip address show eth0"),
-               LIMIT, f"{host.name} has the address")
+def wait_for_address(hosts):
+    """Returns the host that has the floating address, once only one has it."""
+    def holder():
+        found = [host for host in hosts
+                 if "192.0.2.12/" in host.run("ip address show eth0")]
+        return len(found) == 1 and found[0]
+    return wait_until(holder, LIMIT, "one host has the address")
 
 
-@follows("HA 2.1", "HA 2.2", "HA 2.3", state="down")
+@follows("HA 2.1", "HA 2.2", state="down")
 def test_address_moves_to_the_working_instance(empty_site):
     """One name server is down, and one client has a wrong secret. Neither must
     count as a failure."""
     site = empty_site
     quick_start(site)
-    site.follow("HA 1.1")
-    site.follow("HA 2.1", with_address)
+    add_second_daemon(site)
+    hosts = [site.kea, site.host("kea-2")]
+    for block in guide.section("CLIENTS 3.1"):
+        block = guide.renamed(block, **{"192.0.2.10": "192.0.2.12"})
+        site.do(block._replace(hosts=("kea", "kea-2")), with_address)
+    site.follow("HA 2.1")
+    site.host("web").write("/root/acme.key",
+                           site.kea.run("cat /etc/ddns-mux/acme.key"))
     site.host("pdns-2").stop("pdns")
     site.kea.shell("ddns-muxctl genkey kea-ddns-key >/run/wrong.key; "
                    "printf '%s\\n' 'server 127.0.0.1 5320' 'zone example.org' "
@@ -392,13 +424,15 @@ def test_address_moves_to_the_working_instance(empty_site):
                    "nsupdate -k /run/wrong.key")
     wait_until(lambda: site.kea.shell("ddns-muxctl status").returncode == 2,
                LIMIT, "the key is failing")
-    for section, holder in (("HA 2.2", "kea"),
-                            ("HA 2.3", "kea-2")):
-        *steps, check = guide.section(section)
-        for block in steps:
-            site.do(block)
-        wait_for_address(site.host(holder))
-        site.do(check)
+    site.follow("HA 2.2")
+    site.kea.run("/etc/keepalived/check-ddns-mux")
+    first = wait_for_address(hosts)
+    first.stop("ddns-mux")
+    wait_until(lambda: wait_for_address(hosts) is not first, LIMIT, "failover")
+    site.host("web").run(
+        "printf '%s\\n' 'server 192.0.2.12' 'update add "
+        "_acme-challenge.example.org 300 TXT test' send | nsupdate -k acme.key")
+    first.start("ddns-mux")
     assert holds(site.host("pdns-1"), "_acme-challenge.example.org",
                  "TXT") == ['"test"']
     assert "REFUSED" in site.host("web").shell(

@@ -71,7 +71,6 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 FAILURES = {
     ("EVERYDAY 2", "ddns-muxctl lookup printer.example.org"),
     ("EVERYDAY 4", "ddns-muxctl compare example.org"),
-    ("MAINTENANCE 2.2", "ddns-muxctl compare example.org"),
 }
 
 
@@ -417,8 +416,38 @@ def set_up(site):
     """Executes the sections that all others depend on."""
     for section in BASE:
         site.follow(section)
+    site.do(guide.section("README 4")[0])
     site.keep()
     return site
+
+
+def export_kea(site, block=guide.section("CLIENTS 1.1")[0]):
+    """Exports Kea's file again, and waits until Kea has reopened its socket.
+    A request that arrives at that moment is lost."""
+    def inodes():
+        return set(re.findall(r"ino:\d+", site.kea.run("ss -uae sport 53001")))
+    old = inodes()
+    site.mark()
+    site.do(block)
+    site.wait_log("DCTL_CONFIG_COMPLETE")
+    wait_until(lambda: inodes() - old, LIMIT, "Kea has a new socket")
+
+
+def change_key_of_kea(site, wait_for_update):
+    """Follows MAINTENANCE 3.1."""
+    text = site.kea.run(f"cat {MUX_CONF}")
+    old, = re.findall(r"(?s)incoming_tsig = (.*?});", text)
+    new = re.sub("dhcp|kea-ddns-key", "kea-2027", old)
+
+    def reload_with(keys):
+        site.kea.write(MUX_CONF, text.replace(old, keys))
+        site.kea.run("ddns-muxctl reload")
+    site.follow("MAINTENANCE 3.1")
+    reload_with(f"( {old}, {new} )")
+    export_kea(site, guide.renamed(*guide.section("CLIENTS 1.1"), **{
+        "export kea": "export kea kea-2027", D2_SECRET: f"{D2_SECRET}.2027"}))
+    wait_for_update()
+    reload_with(new)
 
 
 EXISTING_DHCP = """{ "Dhcp4": {
@@ -440,7 +469,7 @@ def quick_start(site):
         site.follow(f"README {step}", merged_into_kea)
 
 
-BASE = ("README 1", "README 2", "README 3", "CLIENTS 1.1")
+BASE = ("README 1", "README 2", "README 3")
 
 
 @pytest.fixture(scope="module", name="base")

@@ -14,7 +14,7 @@ import pytest
 
 import guide
 import mux
-from guide_site import with_local_hooks
+from guide_site import EXISTING_DHCP, merged_into_kea, with_local_hooks
 from hosts import LIMIT, DhcpClient, Host, Network
 from servers import (FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key,
                      wait_until)
@@ -84,8 +84,8 @@ def d2_settings():
 
 def dhcp_configuration(name):
     """Returns kea-dhcp4.conf of doc/HA.md 1.2, for the named host."""
-    text, = (block.text for block in guide.section("HA 1.2")
-             if block.kind == guide.WHOLE)
+    text = merged_into_kea(EXISTING_DHCP, guide.section("HA 1.2")[0].text
+                           + guide.section("README 4")[1].text)
     return with_local_hooks(text).replace('"this-server-name": "kea"',
                                           f'"this-server-name": "{name}"')
 
