@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Runs ddns-mux in front of two PowerDNS servers on loopback.  Stops one server,
 # sends an update, restarts the server, then wipes it, and shows it back in sync
-# both times.  Then edits the other server directly, and shows the edit on both.
+# both times.  Then edits the other server by hand, and shows the edit on both.
 # Finally stops ddns-mux, and shows that Kea loses no lease meanwhile.
 # Installs missing packages, and builds in ./build-demo, or in ./$DEMO_BUILD.
 #
@@ -540,7 +540,7 @@ next_screen "5. target-2 is restarted, and is filled from target-1"
 start_powerdns target-2 "$port_2"
 show_in_sync 2
 
-next_screen "6. target-1 is edited directly, and the edit is copied to target-2"
+next_screen "6. target-1 is edited by hand, and the edit is copied to target-2"
 edit_directly target-1 printer 192.0.2.9
 show_in_sync 3
 grep -q "direct edit: printer" "$work/ddns-mux.log" ||

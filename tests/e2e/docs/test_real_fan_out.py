@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Follows README's plain fan-out, as root under systemd, and without root."""
 import base64
+import os
 import re
 import subprocess
 
@@ -50,7 +51,8 @@ class Trial:
             assert old in text
             text = text.replace(old, new)
         daemon.file.write_text(edit(text))
-        daemon.file.chmod(0o644)
+        daemon.file.chmod(0o640)
+        os.chown(daemon.file, daemon.directory.stat().st_uid, -1)
         stack.enter_context(daemon)
 
     def shell(self, script, status=0):
