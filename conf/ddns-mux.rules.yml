@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: ISC
-# Prometheus alerting rules for ddns-mux. doc/MONITORING.md 3 says where to
-# look for the cause of each alert. An alert is critical only if clients are not
-# served.
+# Prometheus alerting rules for ddns-mux; see doc/MONITORING.md 3.
+# An alert is critical only if clients are not served.
 groups:
   - name: ddns-mux
     rules:
