@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The upgrade from 0.5.0, with a synced zone under load."""
+"""The upgrade from 0.6.0, with a synced zone under load."""
 import concurrent.futures
 import itertools
 import os
@@ -18,7 +18,7 @@ from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, claim, fixture_rig,
 
 assert fixture_rig
 pytestmark = pytest.mark.slow
-PREVIOUS_RELEASE = "4075ed7b380b9cf02422b3c3d2a81b9dfc0e909c"
+PREVIOUS_RELEASE = "8ec08bfaa8762a97c4b9271befeafc2ea5a447d0"
 CLIENTS = 4
 UPDATES_PER_PHASE = 60
 RETRY_S = 0.5  # Kea's dns-server-timeout
@@ -26,12 +26,12 @@ RETRY_S = 0.5  # Kea's dns-server-timeout
 
 @pytest.fixture(scope="module", name="previous")
 def fixture_previous(tmp_path_factory):
-    """The path of ddns-mux 0.5.0: OLD_DDNS_MUX, or else a new build."""
+    """The path of ddns-mux 0.6.0: OLD_DDNS_MUX, or else a new build."""
     if "OLD_DDNS_MUX" in os.environ:
         return os.environ["OLD_DDNS_MUX"]
     git = f"git -C '{mux.ROOT}'"
     if subprocess.call(f"{git} cat-file -e {PREVIOUS_RELEASE}", shell=True):
-        pytest.skip("0.5.0 is not in the git history")
+        pytest.skip("0.6.0 is not in the git history")
     directory = tmp_path_factory.mktemp("previous")
     subprocess.run(f"{git} archive {PREVIOUS_RELEASE} | tar -x && "
                    "autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j2",
