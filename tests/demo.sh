@@ -543,7 +543,7 @@ show_in_sync 2
 next_screen "6. target-1 is edited by hand, and the edit is copied to target-2"
 edit_directly target-1 printer 192.0.2.9
 show_in_sync 3
-grep -q "direct edit: printer" "$work/ddns-mux.log" ||
+grep -q "edit by hand: printer" "$work/ddns-mux.log" ||
     fail "the edit was not logged"
 
 next_screen "7. A DHCP client cannot take the name of the printer"

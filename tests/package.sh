@@ -97,6 +97,7 @@ check_files()
 	./usr/share/doc/ddns-mux/subzone-gpgsql.sql
 	./usr/share/doc/ddns-mux/subzone-gsqlite3.conf
 	./usr/share/doc/ddns-mux/subzone-gsqlite3.sql
+	./usr/share/lintian/overrides/ddns-mux
 	./usr/share/man/man5/ddns-mux.conf.5.gz
 	./usr/share/man/man8/ddns-mux.8.gz
 	./usr/share/man/man8/ddns-muxctl.8.gz

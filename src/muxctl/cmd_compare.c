@@ -108,8 +108,7 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 		compare_zone(&compare, zone);
 	if (compare.nzones == 0)
 		return ctl_client_fail("nothing to compare",
-		    "name a zone that two of the targets have, or list it in "
-		    "\"sync_zones\" or \"zones\"");
+		    "name a zone that two of the targets have");
 	if (is_json) {
 		json_end_array(&compare.json);
 		json_end_object(&compare.json);

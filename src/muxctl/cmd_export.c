@@ -102,8 +102,7 @@ find_configured_zones(struct export_job *job)
 	for (i = 0; is_ok && i < conf->ntargets; i++)
 		is_ok = add_zone_set(job, &conf->targets[i].zones);
 	if (is_ok && job->data.zones.count == 0)
-		return fail("export", "the configuration names no zone for "
-				      "this; give each zone with --zone");
+		return fail("export", "no zones are configured; use --zone");
 	return is_ok;
 }
 
@@ -191,9 +190,8 @@ find_sources(struct export_job *job)
 		}
 	}
 	return data->naddrs > 0 ||
-	       fail(target->name,
-		   "cannot tell from which address this host reaches it; check "
-		   "its address and the route, or set \"source_address\"");
+	       fail(target->name, "cannot tell from which address this host "
+				  "reaches it; set \"source_address\"");
 }
 
 static struct prefix
@@ -269,7 +267,7 @@ select_target(
 		return fail(program->name, "add the name of a target");
 	job->target = conf_select_target(job->conf, name);
 	if (job->target == NULL)
-		return fail(name, "no such target");
+		return fail(name, "no such target; give its name or address");
 	job->data.key = &job->target->tsig;
 	if (!program->checks_address && !job->data.key->is_unsigned)
 		return true;
@@ -324,8 +322,8 @@ warn_if_world_readable(void)
 	if (fstat(STDOUT_FILENO, &st) == 0 && S_ISREG(st.st_mode) &&
 	    (st.st_mode & S_IROTH) != 0)
 		fputs("ddns-muxctl: warning: the output file has a secret, and "
-		      "is world-readable; give it the group of the program "
-		      "that reads it, and mode 640\n",
+		      "is world-readable; restrict it to the group that needs "
+		      "it\n",
 		    stderr);
 }
 

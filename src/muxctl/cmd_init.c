@@ -151,7 +151,7 @@ check_replaceable(const char *file)
 	is_replaceable = has_only_comments(in);
 	fclose(in);
 	return is_replaceable ||
-	       fail(file, "already has settings; edit it, or move it away");
+	       fail(file, "already has settings; move it away");
 }
 
 /* New files */
@@ -166,9 +166,7 @@ find_group(struct init *init)
 		return true;
 	pw = getpwnam(CONF_USER_DEFAULT);
 	if (pw == NULL)
-		return fail(CONF_USER_DEFAULT,
-		    "no such user; create it first, because the daemon runs as "
-		    "this user and must read the keys");
+		return fail(CONF_USER_DEFAULT, "no such user; create it first");
 	init->group = pw->pw_gid;
 	return true;
 }
@@ -296,9 +294,8 @@ read_client_key(const struct key_argument *argument, struct conf_key_file *key)
 	if (key->name != NULL && argument->name != NULL)
 		return "the file names its key; give --key-file only the path";
 	if (key->name == NULL && argument->name == NULL)
-		return "the file has only a secret; add the algorithm and the "
-		       "name of Kea's key, as in --key-file "
-		       "hmac-sha256:NAME:FILE";
+		return "the file has only a secret; use --key-file "
+		       "ALGORITHM:NAME:FILE";
 	if (key->name == NULL) {
 		key->name = argument->name;
 		key->algorithm = argument->algorithm;
@@ -415,12 +412,12 @@ print_next_steps(const struct init *init)
 	size_t i;
 
 	printf("Wrote %s, and %zu key files beside it.\n"
-	       "%s is the edit source: direct edits of other name servers will "
-	       "be undone.\n"
+	       "%s is the edit source. Edits by hand on other name servers "
+	       "will be undone.\n"
 	       "If Kea already updates DNS, continue with the guide "
-	       "ADOPTING.md. Otherwise:\n"
-	       "\n1. Set up each name server as in the guide SERVERS.md. "
-	       "PROGRAM is powerdns,\n"
+	       "ADOPTING.md. Otherwise:\n\n"
+	       "1. Set up each name server as in the guide SERVERS.md. PROGRAM "
+	       "is powerdns,\n"
 	       "   bind or knot.\n",
 	    init->file, init->ntargets + 1, init->targets[0].name);
 	for (i = 0; i < init->ntargets; i++)

@@ -311,12 +311,12 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 		printf("owner         a DHCP client, known by its %s\n",
 		    lookup_verdict_dhcid_text(host->forward.dhcid_type));
 	if (subject->is_edited)
-		puts("last change   a direct edit");
+		puts("last change   an edit by hand");
 	else if (subject->changed_s != 0)
 		printf("last change   %s ago\n",
 		    age_since(subject->changed_s, age));
 	if (!host->has_history)
-		puts("problems      unknown: ddns-mux does not respond");
+		puts("problems      unknown: no response on control_socket");
 	problem_text_print(
 	    stdout, &host->problems, PROBLEMS_ON_PAGE, print_problem);
 	printf("\n%s.\n", sentence);

@@ -182,8 +182,8 @@ warn_of_source(const struct run *run)
 	(void)marker_max(run->diff.markers,
 	    targets_without(run->plan.targets, run->plan.wrong_markers), &top);
 	if (run->plan.is_synced && !marker_covers(own, top.purged))
-		printf("; warning: %s is %s: what it lacks would be deleted "
-		       "everywhere\n",
+		printf("; warning: %s is %s, and what it lacks would be "
+		       "deleted everywhere\n",
 		    name,
 		    marker_is_unversioned(own)
 			? "new, or has lost its bookkeeping records"
@@ -213,10 +213,9 @@ confirm(const struct run *run)
 		}
 	}
 	TARGETS_FOREACH (t, run->plan.wrong_markers)
-		printf("; %s: its bookkeeping records are malformed, or come "
-		       "from an unrelated set of name servers\n",
+		printf("; %s: its bookkeeping records are unusable\n",
 		    targets[t].name);
-	printf("; names to change: %zu; %s has %zu\n", run->plan.nnames,
+	printf("; names to change: %zu; names on %s: %zu\n", run->plan.nnames,
 	    targets[run->plan.source].name, run->diff.nnames[run->plan.source]);
 	TARGETS_FOREACH (t,
 	    targets_without(run->plan.targets, targets_only(run->plan.source)))
@@ -295,9 +294,7 @@ attempt(struct run *run, bool may_write)
 	reconcile_markers(&run->plan, &run->diff);
 	if (!targets_is_empty(run->plan.wrong_markers) &&
 	    run->options->name != NULL)
-		return ctl_client_fail(
-		    "the bookkeeping records are malformed, or come from an "
-		    "unrelated set of name servers",
+		return ctl_client_fail("the bookkeeping records are unusable",
 		    "sync the whole zone, without --name");
 	for (i = 0; i < run->diff.count; i++)
 		reconcile_name(&run->plan, &run->diff, &run->diff.names[i],
@@ -318,8 +315,8 @@ attempt(struct run *run, bool may_write)
 		return ZONE_EQUAL;
 	}
 	if (!may_write)
-		(void)ctl_client_fail("differences remain",
-		    "see \"ddns-muxctl compare\" and the servers' logs");
+		(void)ctl_client_fail(
+		    "differences remain", "see \"ddns-muxctl compare\"");
 	if (!may_write || !confirm(run))
 		return ZONE_DIFFERENT;
 	write_plan(run);

@@ -63,8 +63,7 @@ send_update(struct session *session, size_t target)
 
 	if (session_is_rcode(rcode) && rcode != RCODE_NOERROR)
 		session_fail(session, target,
-		    "update failed (%s); check the server's update policy, or "
-		    "remove it from targets if it is a secondary",
+		    "update failed (%s); check the server's update policy",
 		    rcode_text((unsigned)rcode));
 	return rcode == RCODE_NOERROR;
 }
@@ -184,7 +183,8 @@ unmark_zone(struct session *session, const struct name *zone, bool is_confirmed)
 		differences_warn(session, t, session->errors[t]);
 	if (status == UNMARK_FAILED)
 		(void)ctl_client_fail(run.zone,
-		    "not finished; remove the cause, and run \"unmark\" again");
+		    "not finished; run \"unmark\" again when the "
+		    "cause is removed");
 	free(run.records);
 	return (int)status;
 }
@@ -216,8 +216,8 @@ exclude_daemon(const struct conf *conf, int *lock_fd)
 	    !disabled_lock(conf, lock_fd))
 		return "ddns-mux seems to be running; stop it first";
 	if (!has_socket && *lock_fd == -1)
-		return "cannot tell whether ddns-mux is running; stop it, and "
-		       "set control_socket";
+		return "cannot tell whether ddns-mux is running; stop it "
+		       "before you set control_socket";
 	return NULL;
 }
 

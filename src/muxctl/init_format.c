@@ -46,9 +46,9 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 	    "sync_zones = ");
 	add_zones(out, zones);
 	sbuf_addf(out,
-	    "\n# The edit source. Records that you edit directly on this name "
+	    "\n# The edit source. Records that you edit by hand on this name "
 	    "server are\n"
-	    "# copied to the others. Direct edits of the others are undone.\n"
+	    "# copied to the others. Edits on the others are undone.\n"
 	    "sync_edits_from = \"%s\";\n"
 	    "\n# Kea's key, what it may update, and from which address. "
 	    "The type ANY\n"

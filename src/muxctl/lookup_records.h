@@ -36,7 +36,7 @@ struct lookup_records {
 
 	/* These come from the stamps of a synced zone. */
 	uint64_t changed_s; /* Unix time of the last update; 0: unknown */
-	bool is_edited; /* the last change was a direct edit instead */
+	bool is_edited; /* the last change was an edit by hand instead */
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
 };
 

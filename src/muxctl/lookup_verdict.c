@@ -135,8 +135,7 @@ describe_taken(const struct lookup_records *owner,
 	if (entry->dhcid_type != PROBLEM_NO_DHCID &&
 	    entry->dhcid_type != owner->dhcid_type)
 		sbuf_addf(text,
-		    "; this may be one host with DHCPv4 and DHCPv6, because "
-		    "the owner is known by its %s and the request had a %s",
+		    "; both may be one dual-stack host, with a %s and a %s",
 		    lookup_verdict_dhcid_text(owner->dhcid_type),
 		    lookup_verdict_dhcid_text(entry->dhcid_type));
 	return HOST_TAKEN_BY_CLIENT;
@@ -272,8 +271,8 @@ describe_absent(
 	    subject->dhcid_type == PROBLEM_NO_DHCID)
 		return describe_owner(subject, text);
 	if (!has_key(conf, &subject->name)) {
-		sbuf_add(text, " is not allowed for any key: see \"zones\" and "
-			       "\"names\" in incoming_tsig");
+		sbuf_add(
+		    text, " is not allowed for any key; check incoming_tsig");
 		return HOST_NO_KEY;
 	}
 	if (subject == &host->forward && has_address(&host->address))
@@ -282,16 +281,17 @@ describe_absent(
 	else
 		sbuf_add(text, " is not registered");
 	if (!host->has_history)
-		sbuf_add(text, ", and ddns-mux does not respond: start it, and "
-			       "look at Kea's log");
+		sbuf_add(
+		    text, conf->control_socket[0] == '\0'
+			      ? "; see the log of ddns-mux"
+			      : ", and ddns-mux does not respond; start it");
 	else if (host->problems.has_overflowed)
-		sbuf_add(text,
-		    ", and its update may have failed, because the list of "
-		    "failed updates has overflowed: look at Kea's log");
+		sbuf_add(text, ", and the list of failed updates has "
+			       "overflowed; see Kea's log");
 	else
 		sbuf_addf(text,
-		    ", and ddns-mux knows of no failed update of it%s: "
-		    "look at \"ddns-muxctl status\" and Kea's log",
+		    ", and ddns-mux knows of no failed update of it%s; see "
+		    "Kea's log",
 		    subject->changed_s != 0 ? " since its last change" : "");
 	return HOST_UNKNOWN;
 }
@@ -324,13 +324,12 @@ lookup_verdict_judge(
 	verdict = describe_host(host, conf, text);
 	if (differing != NULL && !targets_is_empty(differing->pinned))
 		sbuf_addf(text,
-		    "; the records that %s had when it joined are in conflict: "
-		    "run \"ddns-muxctl status\" for the command that resolves "
-		    "it",
+		    ". The records that %s had when it joined are in conflict; "
+		    "see \"ddns-muxctl status\"",
 		    conf->targets[targets_first(differing->pinned)].name);
 	else if (differing != NULL)
 		sbuf_addf(text,
-		    "; the name servers differ: run \"ddns-muxctl %s\"",
+		    ". The name servers differ; run \"ddns-muxctl %s\"",
 		    zone_set_find(&conf->sync_zones, &differing->name) != NULL
 			? "wait"
 			: "compare");

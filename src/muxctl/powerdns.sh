@@ -71,13 +71,12 @@ is_primary() {
 # Checks
 
 check_database() {
-  elsewhere='If PowerDNS runs with --config-dir, run this script with'
-  elsewhere="$elsewhere \"env PDNS_OPTIONS=--config-dir=DIRECTORY sh\"."
   quietly pdnsutil list-all-zones ||
-      refuse 'pdnsutil cannot read the database. It needs a root shell on' \
-      "the name server. $elsewhere"
+      refuse 'pdnsutil cannot read the database. Run this script as root on' \
+      'the name server.'
   [ "$(value "$active" config-dir)" -ef "$(value "$stored" config-dir)" ] ||
-      refuse "PowerDNS uses other files than pdnsutil. $elsewhere"
+      refuse 'PowerDNS uses other files than pdnsutil. Run this script with' \
+      '"env PDNS_OPTIONS=--config-dir=DIRECTORY sh".'
   all_zones=$(pdnsutil list-all-zones 2>/dev/null)
 }
 
@@ -86,8 +85,7 @@ check_key() {
   case $(printf '%s\n' "$keys" | sed 's/\. / /g; s/.*/<&>/') in
   *"<${key%.} $algorithm $secret>"*) has_key=true ;;
   *"<${key%.} "*)
-    object "a different key is already named $key If another site uses it," \
-        'give our key a new name (MAINTENANCE.md 3.2). If nothing uses it,' \
+    object "a different key is already named $key If nothing uses it," \
         "run \"pdnsutil delete-tsig-key $key\"." ;;
   *) has_key=false ;;
   esac
@@ -102,8 +100,8 @@ check_unsigned_clients() {
       metadata "$1" ALLOW-DNSUPDATE-FROM)
   [ -z "$clients" ] ||
       object "the zone $1 requires no key for updates from" $clients \
-      'and our key would lock those clients out. Give them a key first' \
-      '(ADOPTING.md 1.1). If there are none, run' \
+      'and our key would lock those clients out. When none of them lacks' \
+      'a key (ADOPTING.md 1.1), run' \
       "\"pdnsutil add-meta $1 TSIG-ALLOW-DNSUPDATE $key\"."
 }
 
@@ -137,9 +135,8 @@ check_notify() {
 
 check_zone() {
   if ! quietly pdnsutil get-meta "$1"; then
-    object "the zone $1 does not exist here. If it is only a parent" \
-        'domain of your zones, list those with "export --zone".' \
-        "$elsewhere" 'Otherwise create it with "pdnsutil create-zone".'
+    object "the zone $1 does not exist here. Unless it is only a parent" \
+        'domain, create it with "pdnsutil create-zone".'
   elif [ -n "$key" ]; then
     check_unsigned_clients "$1"
     check_notify "$1"
@@ -200,7 +197,7 @@ store() {
   [ "$(value "$stored" "$1")" = "$2" ] ||
       fail "remove $1 from the other files in $directory, and run this" \
       'script again'
-  echo "set $1=$2 in $directory/ddns-mux.conf"
+  echo "added \"$1=$2\" to $directory/ddns-mux.conf"
 }
 
 # allow ZONE KIND VALUE: adds a value to the zone's metadata, if it is new.

@@ -135,10 +135,8 @@ warn_of_permissions(const char *path, const struct passwd *kea)
 		    path);
 	else if (kea != NULL && !is_readable_by(&st, kea))
 		fprintf(stderr,
-		    "ddns-muxctl: warning: Kea may be unable to read %s; "
-		    "unless "
-		    "Kea runs as its owner, give it Kea's group, and mode "
-		    "640\n",
+		    "ddns-muxctl: warning: Kea may be unable to read %s; give "
+		    "it Kea's group, and mode 640\n",
 		    path);
 }
 

@@ -296,12 +296,13 @@ run_disable(struct command_request *request)
 		    request->out);
 	if (error != 0)
 		fprintf(request->out,
-		    "a restart will undo this: cannot write to state_dir: %s\n",
+		    "a restart will undo this, because state_dir cannot be "
+		    "written (%s)\n",
 		    strerror(error));
 	else if (is_disabled &&
 		 request->supervisor->current->conf->state_dir[0] == '\0')
-		fputs("a restart will undo this: state_dir is not set\n",
-		    request->out);
+		fputs(
+		    "a restart will undo this; set state_dir\n", request->out);
 	return error != 0 ? CONTROL_FAILED : CONTROL_DONE;
 }
 

@@ -13,6 +13,7 @@ import time
 import pytest
 
 import fake
+import guide
 import mux
 from control import ERRORS, PARENT, REPORTS, Call
 from daemon_util import wait_for
@@ -185,7 +186,7 @@ def check_reason(lines, call):
                and not re.search(REFUSED + "|" + SYMPTOM, line)]
     wanted = ("memory" if call.function in ("memory", "foreign")
               else os.strerror(call.error))
-    assert any(wanted.lower() in r.lower() for r in reasons), lines
+    assert wanted.lower() in guide.explained("\n".join(reasons)).lower(), lines
 
 
 @pytest.mark.parametrize("process, functions, minimum", [

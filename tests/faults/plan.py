@@ -38,7 +38,7 @@ STATIC = [add(f"h0.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
           add(f"static.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
           add(f"*.{servers.FORWARD}", wire.TXT, b"\4keep", 60)]
 # Only in the schedules that need them: leases from before sync, which clients
-# change during a refill, and more names than one direct edit may delete.
+# change during a refill, and more names than one edit by hand may delete.
 OLD, PRINTERS = ([add(f"{label}{i}.{servers.FORWARD}", wire.A,
                       bytes([192, 0, 2, 100 + i]), FORWARD_TTL)
                   for i in range(count)]

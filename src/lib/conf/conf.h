@@ -288,7 +288,7 @@ target_set conf_zone_targets(const struct conf *conf, const struct name *zone);
 bool conf_serves_zone(const struct conf *conf, const struct conf_target *target,
     const struct name *zone);
 /*
- * Returns the target whose direct edits of a synced zone are replicated: the
+ * Returns the target whose edits by hand of a synced zone are replicated: the
  * first in sync_edits_from that serves the zone, or else TARGET_NONE
  * (doc/design/SYNC.md 2, rule 6).
  */

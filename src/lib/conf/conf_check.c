@@ -111,9 +111,8 @@ warn_shared_key(struct conf_ctx *ctx, size_t nth)
 			continue;
 		conf_diag_report(ctx, CONF_WARNING,
 		    locate_setting(ctx, "targets", nth, "tsig"),
-		    "target %s has the same key, so ddns-mux would not notice "
-		    "if their host names swapped addresses: generate a "
-		    "separate key for this target",
+		    "target %s has the same key; generate a separate key for "
+		    "this target",
 		    other->name);
 		return;
 	}
@@ -132,7 +131,7 @@ check_key_reuse(struct conf_ctx *ctx, size_t nth)
 			continue;
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "tsig"),
-		    "key \"%s\" is also a client key: generate a separate key "
+		    "key \"%s\" is also a client key; generate a separate key "
 		    "for this target",
 		    name_text(&key->name, buf));
 	}
@@ -164,7 +163,7 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	if (has_name && target->name[0] != '\0')
 		conf_diag_error(ctx,
 		    locate_setting(ctx, "targets", nth, "name"),
-		    "duplicate target name \"%s\": set a unique \"name\"",
+		    "duplicate target name \"%s\"; set a unique \"name\"",
 		    target->name);
 	check_key_reuse(ctx, nth);
 	warn_shared_key(ctx, nth);
@@ -343,15 +342,14 @@ warn_sync_zones(struct conf_ctx *ctx)
 	for (i = 0; i < set->count; i++) {
 		if (!is_updatable(ctx->conf, &set->names[i]))
 			conf_diag_report(ctx, CONF_WARNING, at,
-			    "no key may update the synced zone %s: add it to "
+			    "no key may update the synced zone %s; add it to "
 			    "the \"zones\" of a key in \"incoming_tsig\"",
 			    name_text(&set->names[i], buf));
 	}
 	if (!is_confirmation_explicit(ctx))
 		conf_diag_report(ctx, CONF_WARNING, at,
-		    "\"require_confirmation\" is not set, so updates fail "
-		    "while any name server is down: set it to \"available\", "
-		    "or to \"all\" if that is intended");
+		    "by default, updates fail while any name server is down; "
+		    "set require_confirmation = \"available\"");
 }
 
 /* Returns the targets that are the edit source of a zone in sync_zones. */
@@ -398,9 +396,8 @@ check_sync_edits_from(struct conf_ctx *ctx)
 			    name);
 		else if (!targets_contain(sources, t))
 			conf_diag_report(ctx, CONF_WARNING, at,
-			    "\"%s\" in \"sync_edits_from\" has no effect: "
-			    "it is not the first listed target of any zone in "
-			    "\"sync_zones\"",
+			    "\"%s\" in \"sync_edits_from\" is not the edit "
+			    "source of any synced zone",
 			    name);
 		targets_add(&listed, t);
 	}
@@ -432,9 +429,8 @@ warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
 		if (is_safe)
 			continue;
 		conf_diag_report(ctx, CONF_WARNING, NULL,
-		    "a target that misses updates of %s is never repaired: "
-		    "list the zone in \"sync_zones\", or set "
-		    "require_confirmation = \"all\"",
+		    "a target that misses updates of %s is never repaired; "
+		    "list the zone in \"sync_zones\"",
 		    name_is_root(name) ? "a zone" : name_text(name, buf));
 		return true;
 	}

@@ -90,11 +90,11 @@ conf_diag_check_mode(
 	ctx->is_mode_reported = true;
 	if ((ctx->mode & (S_IWGRP | S_IWOTH)) != 0)
 		conf_diag_error(
-		    ctx, at, "file is group- or world-writable: run chmod 640");
+		    ctx, at, "file is group- or world-writable; run chmod 640");
 	else if (is_key && conf_diag_is_exposed(ctx, ctx->mode))
 		conf_diag_error(ctx, at,
-		    "file contains a secret and is world-readable: "
-		    "run chmod 640, or set allow_world_readable_secrets");
+		    "file contains a secret and is world-readable; run chmod "
+		    "640");
 	else
 		ctx->is_mode_reported = false;
 }

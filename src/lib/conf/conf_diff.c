@@ -3,7 +3,7 @@
 
 #include <stdarg.h>
 
-#define FILL_ADVICE ": fill zones outside sync_zones with \"ddns-muxctl sync\""
+#define FILL_ADVICE "; fill zones outside sync_zones with \"ddns-muxctl sync\""
 
 struct diff {
 	void (*emit)(void *arg, const char *line);

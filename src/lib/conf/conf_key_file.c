@@ -314,11 +314,9 @@ read_text(const struct conf_ctx *ctx, const char *path,
 		error = strerror(errno);
 	else if (!S_ISREG(st.st_mode))
 		error = "not a regular file";
-	else if ((st.st_mode & (S_IWOTH | S_IWGRP)) != 0)
-		error = "permissions are too open: run chmod 640";
-	else if (ctx != NULL && conf_diag_is_exposed(ctx, st.st_mode))
-		error = "permissions are too open: "
-			"run chmod 640, or set allow_world_readable_secrets";
+	else if ((st.st_mode & (S_IWOTH | S_IWGRP)) != 0 ||
+		 (ctx != NULL && conf_diag_is_exposed(ctx, st.st_mode)))
+		error = "permissions are too open; run chmod 640";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
 		error = "file too large";
 	while (error == NULL && n != 0) {
@@ -363,8 +361,7 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 
 	out->name = out->algorithm = out->secret = NULL;
 	if (error != NULL && is_missing_for_copy(ctx, at, path))
-		error = "not in " CONF_DIR_DEFAULT "; install it there, or let "
-			"the daemon's user enter the directory of this file";
+		error = "not in " CONF_DIR_DEFAULT "; install it there";
 	if (error != NULL) {
 		conf_diag_error(ctx, at, "key_file \"%s\": %s",
 		    config_setting_get_string(at), error);

@@ -25,9 +25,8 @@ read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		    text, text + 1, text + 1);
 	else if (addr_parse_host_name(text, 0, host, &unused))
 		conf_diag_error(ctx, value,
-		    "invalid address \"%s\": host names are not resolved; use "
-		    "an IP address, e.g. %s",
-		    text, examples);
+		    "invalid address \"%s\"; use an IP address, e.g. %s", text,
+		    examples);
 	else
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. %s", text, examples);
@@ -304,12 +303,11 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 		    "\"tsig\" and \"unsigned\" are mutually exclusive");
 	else if (target->transport == TRANSPORT_UDP)
 		conf_diag_error(ctx, conf_setting_member(group, "transport"),
-		    "an unsigned target requires TCP: "
-		    "UDP responses can be spoofed");
+		    "an unsigned target requires TCP");
 	else
 		conf_diag_report(ctx, CONF_WARNING, at,
-		    "target %s is unsigned: an on-path attacker can modify its "
-		    "requests and responses",
+		    "target %s is unsigned, so its requests and responses can "
+		    "be forged",
 		    target->name);
 	target->transport = TRANSPORT_TCP;
 }

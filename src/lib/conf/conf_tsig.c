@@ -79,12 +79,12 @@ read_secret(struct conf_ctx *ctx, const config_setting_t *at,
 		ctx->conf->is_masked = true;
 	else if (out->secret_len < SECRET_LEN_MIN)
 		conf_diag_error(ctx, at,
-		    "%s: secret too short (%zu bytes, minimum %d): generate "
+		    "%s: secret too short (%zu bytes, minimum %d); generate "
 		    "one with \"ddns-muxctl genkey\"",
 		    origin, out->secret_len, SECRET_LEN_MIN);
 	else if (memcmp(out->secret, EXAMPLE_SECRET, SECRET_LEN_MIN) == 0)
 		conf_diag_error(ctx, at,
-		    "%s: the example secret is public: generate a new one with "
+		    "%s: the example secret is public; generate a new one with "
 		    "\"ddns-muxctl genkey\"",
 		    origin);
 	else if (out->alg != NULL && out->secret_len < out->alg->mac_len)
@@ -173,13 +173,11 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 	/* A weak algorithm must be chosen explicitly, not by a key file. */
 	if (algorithm == NULL)
 		conf_diag_error(ctx, file,
-		    "key_file \"%s\": %s is weak: generate a new key, or set "
-		    "algorithm = \"%s\" explicitly",
+		    "key_file \"%s\": %s is weak; to accept that, set "
+		    "algorithm = \"%s\"",
 		    path, out->alg->text, out->alg->text);
 	else
 		conf_diag_report(ctx, CONF_WARNING,
 		    config_setting_get_member(group, "algorithm"),
-		    "%s is weak: use a stronger algorithm "
-		    "if the peer supports one",
-		    out->alg->text);
+		    "%s is weak; use hmac-sha256", out->alg->text);
 }

@@ -13,8 +13,7 @@ struct counter_row {
 static const struct counter_row client_rows[] = {
     [STAT_NO_CAUSE] = {"none", 0, NULL},
     [STAT_EDIT_UNDONE] = {"edit_undone", 0,
-	"direct edit undone (this is not the edit source); repeat it on the "
-	"edit source, or send it through ddns-mux"},
+	"edit by hand undone; repeat it on the edit source"},
     STATS_LIST(X)};
 static const struct counter_row target_rows[] = {
     [TSTAT_NO_CAUSE] = {"none", 0, NULL}, TARGET_STATS_LIST(X)};

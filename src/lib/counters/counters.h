@@ -60,8 +60,8 @@ enum cause_flag {
 	X(NO_RESPONSE, "no_response", UPDATE_ERRORS, 0, NULL) \
 	/* Update or result that could not be passed between workers. */ \
 	X(RELAY_FAILED, "relay_failed", DROPPED, 0, \
-	    "update or result dropped (another worker is overloaded); " \
-	    "check the load on this host, or raise max_inflight_updates") \
+	    "update or result dropped (another worker is overloaded); check " \
+	    "the load on this host") \
 	/* Response that could not be sent. */ \
 	X(SEND_FAILED, "send_failed", DROPPED, 0, NULL) \
 	/* Failed update that is not among the recent problems. */ \
@@ -71,14 +71,14 @@ enum cause_flag {
 	X(TCP_ACCEPTED, "tcp_accepted", TCP_EVENTS, 0, NULL) \
 	X(TCP_IDLE_TIMEOUT, "tcp_idle_timeout", TCP_EVENTS, 0, NULL) \
 	X(TCP_LIMIT, "tcp_limit", TCP_EVENTS, 0, \
-	    "connection closed (too many TCP connections); " \
-	    "raise max_tcp_clients or max_tcp_clients_per_source") \
+	    "connection closed (too many TCP connections); raise " \
+	    "max_tcp_clients") \
 	X(TCP_SOURCE_DENIED, "tcp_source_denied", TCP_EVENTS, 0, \
 	    "connection closed (source address not allowed for any key); " \
 	    "check \"sources\"") \
 	X(TCP_EVICTED, "tcp_evicted", TCP_EVENTS, 0, \
-	    "idle or unauthenticated connection evicted " \
-	    "(connection limit reached); raise max_tcp_clients") \
+	    "idle or unauthenticated connection evicted; raise " \
+	    "max_tcp_clients") \
 	X(TCP_READ_TIMEOUT, "tcp_read_timeout", TCP_EVENTS, 0, \
 	    "connection closed (read timeout)") \
 	X(TCP_READ_LIMIT, "tcp_read_limit", TCP_EVENTS, 0, \
@@ -101,59 +101,51 @@ enum cause_flag {
 	    CAUSE_NO_KEY_ERROR, \
 	    "update not applied (its prerequisites are not met)") \
 	X(TARGET_REJECTED, "target_rejected", UPDATE_ERRORS, CAUSE_LOGS_RCODE, \
-	    "update rejected by the name server; see its log, and run " \
-	    "\"ddns-muxctl probe\"") \
+	    "update rejected by the name server; see its log") \
 	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers have confirmed it); " \
 	    "run \"ddns-muxctl probe\"") \
 	X(TARGET_SLOW, "target_slow", UPDATE_ERRORS, 0, \
-	    "update failed (too slow, or not responding); check the " \
-	    "load and the network, or raise timeout_ms and " \
-	    "client_deadline_ms") \
+	    "update failed (no response in time); check the latency of the " \
+	    "name servers") \
 	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, 0, \
-	    "update not forwarded (a name server is down); " \
-	    "to continue without it, " \
-	    "disable it or set require_confirmation = \"available\"") \
+	    "update not forwarded (a name server is down); to continue " \
+	    "without it, run \"ddns-muxctl disable TARGET\"") \
 	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, 0, \
-	    "update not forwarded (too few name servers respond); " \
-	    "start them, or if they are slow, raise timeout_ms") \
+	    "update not forwarded (too few name servers respond); run " \
+	    "\"ddns-muxctl probe\"") \
 	X(EXPIRED, "expired", UPDATE_ERRORS, 0, \
-	    "update failed (timed out in the queue); " \
-	    "check the latency of the servers, or raise client_deadline_ms " \
-	    "and the key's max_records") \
+	    "update failed (timed out in the queue); check the latency of " \
+	    "the name servers") \
 	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, 0, \
-	    "response sent after the client had timed out twice; if names " \
-	    "are missing, raise Kea's dns-server-timeout") \
+	    "response sent after the client had timed out twice; raise Kea's " \
+	    "dns-server-timeout") \
 	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers that are up have the " \
 	    "latest change of this name); run \"ddns-muxctl probe\"") \
 	X(SYNC_UNMARKED, "sync_unmarked", UPDATE_ERRORS, 0, \
 	    "update failed (a zone without bookkeeping records needs all " \
-	    "name servers); repair or disable the one that fails " \
-	    "\"ddns-muxctl probe\"") \
+	    "name servers); run \"ddns-muxctl probe\"") \
 	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, 0, \
-	    "update failed (the name was modified concurrently during " \
-	    "each attempt); if this persists, run \"ddns-muxctl probe\"") \
+	    "update failed (the name was modified concurrently); if this " \
+	    "persists, run \"ddns-muxctl probe\"") \
 	X(SYNC_CONFLICT, "sync_conflict", UPDATE_ERRORS, 0, \
 	    "REFUSED (the name servers have different records for the " \
 	    "name); run \"ddns-muxctl compare\"") \
 	X(SYNC_TYPE_LIMIT, "sync_type_limit", UPDATE_ERRORS, 0, \
-	    "REFUSED (more than nine recently changed types at one " \
-	    "name); add \"ANY\" to the key's \"types\", and for the apex " \
-	    "also \"default\"") \
+	    "REFUSED (more than nine recently changed types at one name); " \
+	    "see ddns-mux(8)") \
 	X(SYNC_TOO_LARGE, "sync_too_large", UPDATE_ERRORS, 0, \
-	    "REFUSED (the update and its bookkeeping records exceed " \
-	    "65535 bytes); send fewer names per update") \
+	    "REFUSED (the update is too large for a synced zone); send fewer " \
+	    "names per update") \
 	X(AUDIT_BACKLOG, "audit_backlog", UPDATE_ERRORS, 0, \
 	    "update not forwarded (too many audit lines of this key are " \
-	    "waiting); check the program that reads the log, or turn off " \
-	    "audit_log") \
+	    "waiting); check the program that reads the log") \
 	X(AUDIT_TOO_LARGE, "audit_too_large", UPDATE_ERRORS, 0, \
-	    "REFUSED (the update's audit lines exceed 2 MiB); " \
-	    "send fewer records per update, or turn off audit_log") \
+	    "REFUSED (the update's audit lines exceed 2 MiB); send fewer " \
+	    "records per update") \
 	X(HINT_DROPPED, "hint_dropped", UPDATE_ERRORS, 0, \
-	    "missed update not queued (too large, or the server's queue is " \
-	    "full); the next comparison repairs it") \
+	    "missed update not queued; the next comparison repairs it") \
 	X(SHORT_MESSAGE, "short_message", DROPPED, 0, \
 	    "message dropped (shorter than a DNS header)") \
 	X(NOT_REQUEST, "not_request", DROPPED, 0, \
@@ -162,34 +154,30 @@ enum cause_flag {
 	    "message dropped " \
 	    "(source is port 0 or a local listening address)") \
 	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, CAUSE_AUTHENTICATED, \
-	    "update dropped (too many in flight, in total or for this " \
-	    "key); check the latency of the servers, or raise " \
-	    "max_inflight_updates") \
+	    "update dropped (too many in flight); check the latency of the " \
+	    "name servers") \
 	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_AUTHENTICATED, \
 	    "update dropped (every target of this zone is disabled); " \
 	    "run \"ddns-muxctl enable TARGET\"") \
 	X(CRYPTO_ERROR, "crypto_error", DROPPED, 0, \
 	    "request dropped (HMAC computation failed)") \
 	X(QUERY_LIMIT, "query_limit", DROPPED, 0, \
-	    "query dropped (too many concurrent queries, in total or for " \
-	    "this key); check the latency of the name servers") \
+	    "query dropped (too many concurrent queries); check the latency " \
+	    "of the name servers") \
 	X(RATE_LIMITED, "rate_limited", DROPPED, 0, \
 	    "response suppressed " \
 	    "(rate_limit exceeded by requests without a valid TSIG)") \
 	X(REPLAY_DETECTED, "replay_detected", DROPPED, 0, \
-	    "update dropped " \
-	    "(possible replay: same message from a different source)") \
+	    "update dropped (possible replay from a different source)") \
 	X(OUTSIDE_REPLAY_WINDOW, "outside_replay_window", DROPPED, \
 	    CAUSE_AUTHENTICATED, \
-	    "update dropped " \
-	    "(signed before the oldest entry of a full replay cache); " \
-	    "check the client's clock, or raise replay_cache_size") \
+	    "update dropped (signed before the oldest entry of a full replay " \
+	    "cache); raise replay_cache_size") \
 	X(QUERY_FAILED, "query_failed", REJECTED, 0, \
 	    "SERVFAIL (no valid response to the query from any server); " \
 	    "run \"ddns-muxctl probe\"") \
 	X(TRANSFER_LIMIT, "transfer_limit", REJECTED, 0, \
-	    "SERVFAIL (too many concurrent zone transfers, " \
-	    "or queries pending on the connection); the client can retry") \
+	    "SERVFAIL (too busy for a zone transfer); the client can retry") \
 	X(BAD_OPCODE, "bad_opcode", REJECTED, 0, \
 	    "NOTIMP (opcode is neither UPDATE nor QUERY); " \
 	    "send the request directly to the name servers") \
@@ -198,8 +186,8 @@ enum cause_flag {
 	    "if the client uses GSS-TSIG, configure a TSIG key instead") \
 	X(MALFORMED, "malformed", REJECTED, 0, "FORMERR (malformed message)") \
 	X(TC_BIT_SET, "tc_bit_set", REJECTED, 0, \
-	    "FORMERR (update truncated by the client, TC=1); " \
-	    "use shorter names or another TSIG algorithm") \
+	    "FORMERR (update truncated by the client); use a shorter host " \
+	    "name") \
 	X(BAD_EDNS, "bad_edns", REJECTED, 0, \
 	    "request rejected " \
 	    "(malformed OPT record or unsupported EDNS version)") \
@@ -222,8 +210,8 @@ enum cause_flag {
 	X(ZONE_DENIED, "zone_denied", REJECTED, CAUSE_ACL | CAUSE_LOGS_ZONE, \
 	    "REFUSED (zone not allowed for this key); check \"zones\"") \
 	X(UNSIGNED_DENIED, "unsigned_denied", REJECTED, 0, \
-	    "REFUSED (unsigned query not allowed); " \
-	    "check \"zones\", \"sources\" and allow_unsigned_queries") \
+	    "REFUSED (unsigned query not allowed); check " \
+	    "allow_unsigned_queries") \
 	X(NAME_DENIED, "name_denied", REJECTED, \
 	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (name not allowed for this key); check \"names\"") \
@@ -237,12 +225,11 @@ enum cause_flag {
 	    "the key with the whole zone, list the type in \"types\"") \
 	X(LEASES_ONLY, "leases_only", REJECTED, \
 	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
-	    "REFUSED (the key has \"leases_only\", and the update could " \
-	    "change a static name); if Kea sent it, turn on Kea's " \
-	    "conflict resolution") \
+	    "REFUSED (\"leases_only\" forbids this update); if Kea sent it, " \
+	    "turn on Kea's conflict resolution") \
 	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
-	    "REFUSED (too many records in one update for this key); " \
-	    "send fewer, or raise \"max_records\"") \
+	    "REFUSED (too many records in one update for this key); raise " \
+	    "\"max_records\"") \
 	X(UNKNOWN_ZONE, "unknown_zone", REJECTED, CAUSE_LOGS_ZONE, \
 	    "NOTAUTH (no target for this zone); " \
 	    "check \"zones\" of the targets") \
@@ -250,15 +237,14 @@ enum cause_flag {
 	    "REFUSED " \
 	    "(names at and below _ddns-mux are reserved for zone sync)") \
 	X(NUL_IN_NAME, "nul_in_name", REJECTED, 0, \
-	    "REFUSED (name contains a zero octet, which some servers " \
-	    "take for a label boundary); check the client") \
+	    "REFUSED (name contains a zero octet); check the client") \
 	X(UNSAFE_NAME, "unsafe_name", REJECTED, \
 	    CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (a name in the record would corrupt a zone file); " \
 	    "remove the characters $ ; \" ( ) from it") \
 	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, 0, \
-	    "REFUSED (value-dependent SOA prerequisite, " \
-	    "but each name server has its own serial)") \
+	    "REFUSED (value-dependent SOA prerequisite, but each name server " \
+	    "has its own serial)") \
 	X(OUT_OF_ZONE, "out_of_zone", REJECTED, CAUSE_LOGS_ZONE, \
 	    "NOTZONE (name outside the zone)")
 
@@ -294,8 +280,7 @@ enum target_cause_flag {
 	X(APPLIED, "applied", NONE, 0, NULL) \
 	X(PREREQ_FAILED, "prereq_failed", NONE, 0, NULL) \
 	X(REFUSED, "refused", TARGET_ERRORS, 0, \
-	    "update refused; check that the server is primary for the zone " \
-	    "and allows the key to update the name") \
+	    "update refused; check the server's update policy") \
 	X(SHORT_RESPONSE, "short_response", TARGET_ERRORS, 0, \
 	    "response ignored (shorter than a DNS header)") \
 	X(UNKNOWN_ID, "unknown_id", TARGET_ERRORS, 0, \
@@ -309,9 +294,7 @@ enum target_cause_flag {
 	X(WRONG_ZONE, "wrong_zone", TARGET_ERRORS, 0, \
 	    "response ignored (zone mismatch)") \
 	X(UNSIGNED, "unsigned", TARGET_ERRORS, 0, \
-	    "unsigned response; " \
-	    "check key name, secret, clock and ACL, and that the server is " \
-	    "primary for the zone") \
+	    "unsigned response; see the server's log") \
 	X(WRONG_KEY, "wrong_key", TARGET_ERRORS, 0, \
 	    "response ignored (signed with a different key)") \
 	X(WRONG_MAC, "wrong_mac", TARGET_ERRORS, 0, \
@@ -324,8 +307,8 @@ enum target_cause_flag {
 	X(TIMEOUT, "timeout", TARGET_ERRORS, TCAUSE_INTERRUPTED, \
 	    "request timed out") \
 	X(OVERLOADED, "overloaded", TARGET_ERRORS, 0, \
-	    "request not sent (too many requests queued); " \
-	    "check the state and latency of the name server") \
+	    "request not sent (too many requests queued); check the latency " \
+	    "of the name server") \
 	X(UNREACHABLE, "unreachable", TARGET_ERRORS, TCAUSE_UNREACHABLE, \
 	    "target unreachable; check that the server is running") \
 	X(CONNECT_FAILED, "connect_failed", TARGET_ERRORS, TCAUSE_UNREACHABLE, \

@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * A problem with one name: an update that has failed, or a direct edit that was
- * undone. Workers report problems to the parent, which keeps the recent ones
- * for "ddns-muxctl status" and "ddns-muxctl lookup". No I/O.
+ * A problem with one name: an update that has failed, or an edit by hand that
+ * was undone. Workers report problems to the parent, which keeps the recent
+ * ones for "ddns-muxctl status" and "ddns-muxctl lookup". No I/O.
  */
 #ifndef LIB_COUNTERS_PROBLEM_H
 #define LIB_COUNTERS_PROBLEM_H

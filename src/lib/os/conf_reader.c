@@ -80,8 +80,8 @@ load_in_place_or_as_copy(
 	    (fd = conf_open(file)) == -1)
 		return conf_load(conf, file, sink);
 	sink->report(sink->arg, CONF_WARNING, file, 0,
-	    "the daemon's user cannot enter its directory; checked as a copy "
-	    "of " CONF_FILE_DEFAULT);
+	    "the daemon's user cannot enter its directory, so it is checked as "
+	    "a copy of " CONF_FILE_DEFAULT);
 	if (!privs_drop(user)) {
 		close(fd);
 		sink->report(sink->arg, CONF_ERROR, file, 0,
@@ -93,8 +93,8 @@ load_in_place_or_as_copy(
 	if (strcmp(conf->user, user) == 0)
 		return true;
 	sink->report(sink->arg, CONF_ERROR, file, 0,
-	    "the includes in " CONF_DIR_DEFAULT " set another \"user\" than "
-	    "those next to the copy; install those first");
+	    "the includes next to this copy change \"user\"; first install "
+	    "them in " CONF_DIR_DEFAULT);
 	return false;
 }
 
@@ -162,7 +162,7 @@ error_text(int error)
 	switch (error) {
 	case EPIPE:
 		return "cannot be read (parser exited); check for an included "
-		       "directory or low memory";
+		       "directory";
 	case ETIMEDOUT:
 		return "cannot be read (timeout after 5 s); check for an "
 		       "included FIFO";
@@ -220,8 +220,7 @@ load_in_child(const char *file, const struct conf_sink *sink, bool is_check,
 		close(fds[1]);
 	if (pid == -1) {
 		snprintf(message, sizeof(message),
-		    "cannot be read: cannot start the parser process: %s",
-		    strerror(errno));
+		    "cannot start the parser process: %s", strerror(errno));
 		sink->report(sink->arg, CONF_ERROR, file, 0, message);
 	} else {
 		is_ok = receive_conf(fds[0], conf, file, sink);

@@ -86,7 +86,7 @@ sync_directory(const char *path)
 }
 
 int
-disabled_save(const struct conf *conf, target_set targets, const char *advice)
+disabled_save(const struct conf *conf, target_set targets)
 {
 	struct out_file file = {.is_durable = true};
 	char path[PATH_MAX];
@@ -100,7 +100,7 @@ disabled_save(const struct conf *conf, target_set targets, const char *advice)
 		TARGETS_FOREACH (t, targets)
 			fprintf(out, "%s\n", conf->targets[t].name);
 	}
-	out_file_end(&file, "state_dir", path, out, advice);
+	out_file_end(&file, "state_dir", path, out);
 	if (file.error == 0)
 		sync_directory(conf->state_dir);
 	return file.error;

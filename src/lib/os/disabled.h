@@ -21,10 +21,9 @@ target_set disabled_load(const struct conf *conf, bool *is_stale);
 /*
  * Replaces state_dir/disabled atomically with the names of these targets, and
  * flushes it to disk. Does nothing without a state_dir. Returns 0, or an errno
- * value after logging it with advice, as out_file_end() does.
+ * value after logging it.
  */
-int disabled_save(
-    const struct conf *conf, target_set targets, const char *advice);
+int disabled_save(const struct conf *conf, target_set targets);
 /*
  * Locks state_dir against other instances, until the caller closes *fd. Returns
  * false, after logging an error, if the lock cannot be taken. Returns true with

@@ -47,8 +47,8 @@ out_file_begin(const char *path)
 }
 
 void
-out_file_end(struct out_file *file, const char *setting, const char *path,
-    FILE *out, const char *advice)
+out_file_end(
+    struct out_file *file, const char *setting, const char *path, FILE *out)
 {
 	char temp[PATH_MAX];
 	bool is_complete;
@@ -74,7 +74,7 @@ out_file_end(struct out_file *file, const char *setting, const char *path,
 	if (error == 0)
 		log_notice("%s \"%s\": writable again", setting, path);
 	else
-		log_warn("%s \"%s\": %s; %scheck that the service user can "
+		log_warn("%s \"%s\": %s; check that the service user can "
 			 "write to the directory",
-		    setting, path, strerror(error), advice);
+		    setting, path, strerror(error));
 }

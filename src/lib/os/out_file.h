@@ -24,10 +24,9 @@ FILE *out_file_begin(const char *path);
  * Closes out, the result of out_file_begin(path), and renames its file to path.
  * If out is NULL, errno must still be that of out_file_begin(). Sets
  * file->error to 0 or an errno value, and logs any change of that value.
- * setting names the file in log messages. advice is logged with an error; it is
- * sandbox_write_advice, or "" in a program without a sandbox.
+ * setting names the file in log messages.
  */
-void out_file_end(struct out_file *file, const char *setting, const char *path,
-    FILE *out, const char *advice);
+void out_file_end(
+    struct out_file *file, const char *setting, const char *path, FILE *out);
 
 #endif

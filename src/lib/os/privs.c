@@ -103,19 +103,17 @@ privs_drop(const char *user)
 
 	if (geteuid() != 0) {
 		if (user[0] != '\0')
-			log_notice("not started as root: running as uid %u",
-			    (unsigned)getuid());
+			log_notice("running as uid %u", (unsigned)getuid());
 		/* An earlier setegid() may have reset the dumpable flag. */
 		return privs_protect_memory();
 	}
 	if (user[0] == '\0') {
-		log_warn("running as root: set \"user\"");
+		log_warn("running as root; set \"user\"");
 		return true;
 	}
 	pw = getpwnam(user);
 	if (pw == NULL) {
-		log_error(
-		    "user %s does not exist; create it, or set \"user\"", user);
+		log_error("user %s does not exist; create it", user);
 		return false;
 	}
 	if (!switch_user(pw)) {

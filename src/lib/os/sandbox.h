@@ -40,9 +40,6 @@ struct sandbox_worker {
 
 /* The sandbox mechanisms of this build, for display. */
 extern const char sandbox_name[];
-/* Precedes other advice in the log if the parent cannot write a file: how the
- * sandbox can cause that, or "" if it cannot. */
-extern const char sandbox_write_advice[];
 
 /* Performs the steps of the sandbox that require root. Call before
  * privs_drop(). A failure is logged, and is not fatal. */

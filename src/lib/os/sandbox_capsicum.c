@@ -18,7 +18,6 @@
 #define EMPTY_DIR "/var/empty"
 
 const char sandbox_name[] = "Capsicum rights, no new privileges";
-const char sandbox_write_advice[] = "";
 
 void
 sandbox_init_privileged(void)

@@ -19,7 +19,6 @@
 #include "lib/os/seccomp.h"
 
 const char sandbox_name[] = SECCOMP_NAME "landlock, no capabilities";
-const char sandbox_write_advice[] = "";
 
 /* Some containers forbid this; the other restrictions still apply there. */
 void
@@ -95,7 +94,7 @@ sandbox_worker(const struct sandbox_worker *worker)
 const char *
 sandbox_advice(int signo)
 {
-	return signo == SIGSYS ? ": sandbox violation; please report the "
+	return signo == SIGSYS ? " (sandbox violation); please report the "
 				 "system call shown in the kernel log"
 			       : "";
 }

@@ -3,7 +3,6 @@
 #include "lib/os/sandbox.h"
 
 const char sandbox_name[] = "none";
-const char sandbox_write_advice[] = "";
 
 void
 sandbox_init_privileged(void)

@@ -14,9 +14,6 @@
 #include "lib/os/privs.h"
 
 const char sandbox_name[] = "pledge, unveil";
-const char sandbox_write_advice[] =
-    "a directory that was created or configured after start-up requires a "
-    "restart (unveil); otherwise, ";
 
 void
 sandbox_init_privileged(void)
@@ -95,7 +92,7 @@ const char *
 sandbox_advice(int signo)
 {
 	return signo == SIGABRT
-		   ? ": possible pledge violation; run \"ddns-mux -d\" in a "
-		     "terminal, and report the system call that it shows"
+		   ? " (possible pledge violation); please report the system "
+		     "call that \"ddns-mux -d\" shows in a terminal"
 		   : "";
 }

@@ -9,11 +9,6 @@
 #include "lib/dns/text.h"
 
 #define APEX_POINTER (0xc000 | DNS_HEADER_LEN)
-/* The response is the same for each of these causes. */
-#define REFUSED_TEXT \
-	"updates refused: the target is a PowerDNS without dnsupdate=yes, " \
-	"is a secondary for this zone, or does not allow our key and source " \
-	"address"
 
 void
 probe_build(struct probe *probe, enum probe_kind kind, const struct name *zone)
@@ -193,10 +188,9 @@ probe_no_response_text(const struct probe_step *step)
 	switch (step->cause) {
 	case TSTAT_UNREACHABLE:
 	case TSTAT_CONNECT_FAILED:
-		return "unreachable: connection refused or no route";
+		return "unreachable; check that the server is running";
 	case TSTAT_TIMEOUT:
-		return "timeout: check the server, and that any firewall "
-		       "allows TCP and UDP";
+		return "timeout; check the network path to the server";
 	default:
 		return cause_text(step);
 	}
@@ -213,18 +207,18 @@ update_text(
 		    probe_no_response_text(step));
 	else if (!is_served || has_rcode(step, RCODE_NOTZONE) ||
 		 (has_rcode(step, RCODE_NOTAUTH) && probe_is_valid(step)))
-		return "zone not served, or the server is not its primary";
+		return "zone not served as primary";
 	else if (has_rcode(step, RCODE_REFUSED) ||
 		 has_rcode(step, RCODE_NOTAUTH))
-		return REFUSED_TEXT;
+		return "updates refused; check the server's update policy";
 	else if (has_rcode(step, RCODE_NOTIMP))
-		return "updates refused: not implemented (NOTIMP)";
+		return "updates refused (NOTIMP)";
 	else if (has_rcode(step, RCODE_NOERROR))
 		snprintf(buf, PROBE_TEXT_MAX,
 		    "invalid response to an update: %s", cause_text(step));
 	else
 		snprintf(buf, PROBE_TEXT_MAX,
-		    "update failed with %s: see the server's log",
+		    "update failed with %s; see the server's log",
 		    rcode_text(step->rcode));
 	return buf;
 }
@@ -242,20 +236,17 @@ unauthenticated_text(const struct probe_step *query,
 
 	if (error == TSIG_ERROR_BADKEY ||
 	    (is_bare_notauth(query) && is_bare_notauth(update)))
-		return "unknown key: the server has no key of this name and "
-		       "algorithm, or (Knot) no ACL that names it";
+		return "unknown key; install it on the server";
 	if (error == TSIG_ERROR_BADSIG || step->cause == TSTAT_WRONG_MAC)
-		return "wrong secret: the server has a different secret for "
-		       "this key name";
+		return "wrong secret; compare it with the server's key";
 	if (step->cause != TSTAT_UNSIGNED)
 		return cause_text(step);
 	if (has_rcode(update, RCODE_NOTAUTH))
 		return "zone not served (unsigned)";
 	if (has_rcode(query, RCODE_NOTAUTH) && has_rcode(update, RCODE_REFUSED))
-		return "unknown key, wrong secret, or clock skew: PowerDNS "
-		       "does not say which";
+		return "our key is rejected; see the server's log";
 	snprintf(buf, PROBE_TEXT_MAX,
-	    "%s, unsigned: check key name, secret, clock, ACL and zone",
+	    "unsigned response (%s); see the server's log",
 	    rcode_text(step->rcode));
 	return buf;
 }
@@ -309,8 +300,8 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 	if (probe_is_ok(result))
 		return "OK: updates are accepted";
 	if (probe_has_failed_write(result->steps))
-		return "cannot store updates: check the server's log and its "
-		       "free disk space";
+		return "cannot store updates; check the server's free disk "
+		       "space";
 	if (has_invalid_stamp(result))
 		return "queries for bookkeeping records fail; run "
 		       "\"ddns-muxctl probe\"";
@@ -322,11 +313,6 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 		return clock_text(query, buf);
 	if (!query->has_response && !update->has_response)
 		return probe_no_response_text(update->is_done ? update : query);
-	if (result->is_synced && probe_is_valid(query) && query->has_records &&
-	    (has_rcode(update, RCODE_REFUSED) ||
-		has_rcode(update, RCODE_NOTAUTH)))
-		return REFUSED_TEXT
-		    " to update TXT and CNAME at and below _ddns-mux";
 	if (probe_is_valid(query) || probe_is_valid(update))
 		return update_text(
 		    update, query->has_records || probe_is_valid(update), buf);

@@ -7,8 +7,7 @@
 
 #define DNSKEY_ALGORITHM_OFFSET 3 /* RFC 4034 2.1 */
 #define RRSIG_SKIPPED_LEN 13 /* from Labels to Inception: RFC 4034 3.1 */
-#define ADVICE \
-	": sign it with the same keys on all servers (doc/MAINTENANCE.md 2.3)"
+#define ADVICE "; sign it with the same keys on all servers"
 
 static uint32_t
 make_id(uint32_t algorithm, uint16_t tag)

@@ -10,7 +10,6 @@
 #include "lib/base/compat.h"
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
-#include "lib/os/sandbox.h"
 #include "parent/status/keys.h"
 #include "parent/status/svg.h"
 #include "parent/status/table.h"
@@ -437,8 +436,7 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
 		status_page_print(out, page, &status, supervisor);
-	out_file_end(&page->file, "status_page", conf->status_page, out,
-	    sandbox_write_advice);
+	out_file_end(&page->file, "status_page", conf->status_page, out);
 	free(availability);
 	totals_free(sum);
 }

@@ -186,10 +186,9 @@ missed_text(const struct missed_updates *missed, char text[HEALTH_TEXT_MAX])
 	if (missed->count == 0)
 		return "";
 	snprintf(text, HEALTH_TEXT_MAX,
-	    "missed %" PRIu64 " update%s outside sync_zones, most recently of "
-	    "zone %s; repair it with \"ddns-muxctl sync ZONE --from TARGET\", "
-	    "or add it to sync_zones and decide its conflicts; a reload clears "
-	    "this notice",
+	    "missed %" PRIu64
+	    " update%s outside sync_zones, most recently of zone %s; run "
+	    "\"ddns-muxctl sync ZONE --from TARGET\", and then reload",
 	    missed->count, missed->count == 1 ? "" : "s",
 	    name_text(&missed->zone, zone));
 	return text;
@@ -210,23 +209,6 @@ describes_conflict(const struct metrics_zone *synced)
 	       synced->reason[0] != '\0';
 }
 
-/* Returns what the command in a conflict's reason requires of this target, or
- * "". "ddns-muxctl sync" reads all targets, even disabled ones. */
-static const char *
-precondition_text(const struct supervisor *supervisor,
-    const struct metrics_zone *synced, char text[HEALTH_TEXT_MAX])
-{
-	if (supervisor->health.targets[synced->target].state < TARGET_DOWN)
-		return "";
-	snprintf(text, HEALTH_TEXT_MAX,
-	    "this server must be running to resolve the conflict; if it is "
-	    "lost, first remove it from targets, %sand reload",
-	    is_edit_source(supervisor->current, synced)
-		? "name another server in sync_edits_from, "
-		: "");
-	return text;
-}
-
 /* Prints the reasons of the zone whose entries begin at first. A conflict has
  * several sides, but is printed once. Returns the first entry of the next
  * zone. */
@@ -239,7 +221,6 @@ print_zone_reasons(FILE *out, const struct supervisor *supervisor,
 	const struct metrics_zone *end = generation->zones + generation->nzones;
 	const struct conf_target *targets = generation->conf->targets;
 	const struct metrics_zone *synced, *next = first, *conflict = NULL;
-	char buf[HEALTH_TEXT_MAX];
 
 	while (next < end && next->name == first->name)
 		next++;
@@ -254,9 +235,16 @@ print_zone_reasons(FILE *out, const struct supervisor *supervisor,
 	if (conflict == NULL)
 		return next;
 	print_reason(out, "conflict", conflict->name, conflict->reason, print);
-	for (synced = first; synced < next; synced++)
-		print_reason(out, targets[synced->target].name, synced->name,
-		    precondition_text(supervisor, synced, buf), print);
+	/* "ddns-muxctl sync" reads all targets, even disabled ones. */
+	for (synced = first; synced < next; synced++) {
+		if (supervisor->health.targets[synced->target].state >=
+		    TARGET_DOWN)
+			print_reason(out, targets[synced->target].name,
+			    synced->name,
+			    "this server must be running to resolve the "
+			    "conflict",
+			    print);
+	}
 	return next;
 }
 
@@ -276,7 +264,7 @@ target_reason(const struct supervisor *supervisor, size_t target,
 	 * all updates of a zone without a marker. */
 	if (health->targets[target].state == TARGET_DISABLED)
 		return "disabled; when it passes \"ddns-muxctl probe\", run "
-		       "\"ddns-muxctl enable\"";
+		       "\"ddns-muxctl enable TARGET\"";
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 
@@ -286,8 +274,7 @@ target_reason(const struct supervisor *supervisor, size_t target,
 			is_unsynced = true;
 	}
 	if (reason[0] == '\0' && is_unsynced)
-		return "not known to be in sync; it is compared and repaired "
-		       "while all name servers are up";
+		return "checking";
 	return reason;
 }
 
@@ -312,7 +299,7 @@ table_print_reasons(FILE *out, const struct supervisor *supervisor,
 		synced = print_zone_reasons(out, supervisor, synced, print);
 }
 
-/* Returns whether direct edits of a zone on this target reach the others. */
+/* Returns whether edits by hand of a zone on this target reach the others. */
 static bool
 are_edits_copied(const struct metrics_zone *synced, const struct health *health)
 {
@@ -333,12 +320,11 @@ describe_edit_source(struct sbuf *text, const struct generation *generation,
 		    text, " of %zu zone%s", nzones, nzones == 1 ? "" : "s");
 	if (target->state >= TARGET_DOWN)
 		sbuf_addf(text,
-		    ", but is %s: direct edits are not being copied, and those "
-		    "on the other name servers will be undone when it returns; "
-		    "send changes through ddns-mux instead, as with nsupdate",
+		    ", but is %s, and edits on the others will be undone; send "
+		    "changes through ddns-mux",
 		    health_state_name(target->state));
 	else if (ncopied == nzones)
-		sbuf_add(text, ": make direct edits only there");
+		sbuf_add(text, "; edit by hand only there");
 	else if (ncopied == 0)
 		sbuf_add(text, ", but its edits are not being copied");
 	else
@@ -382,8 +368,8 @@ table_print_edit_sources(FILE *out, const struct supervisor *supervisor,
 	if (nwithout == 0)
 		return;
 	snprintf(buf, sizeof(buf),
-	    "%zu synced zone%s no edit source: direct edits are not copied, "
-	    "and become conflicts",
+	    "%zu synced zone%s no edit source, so edits by hand become "
+	    "conflicts",
 	    nwithout, nwithout == 1 ? " has" : "s have");
 	print(out, buf);
 }

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "lib/base/mono.h"
-#include "lib/os/sandbox.h"
 
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
@@ -95,8 +94,8 @@ parent_stats_write_file(struct supervisor *supervisor)
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
 		metrics_prometheus(out, conf, sum, &info);
-	out_file_end(&supervisor->stats_file, "stats_file", conf->stats_file,
-	    out, sandbox_write_advice);
+	out_file_end(
+	    &supervisor->stats_file, "stats_file", conf->stats_file, out);
 	free(availability);
 	totals_free(sum);
 }

@@ -140,8 +140,8 @@ reload(struct supervisor *supervisor)
 	    !generation_start(generation, &supervisor->live_settings)) {
 		if (is_read)
 			log_reload(supervisor, LEVEL_ERROR,
-			    "reload: cannot start workers (see the log); if "
-			    "the change requires root, restart the service");
+			    "reload: cannot start workers; if the change "
+			    "requires root, restart the service");
 		end_reload(supervisor, false);
 		return;
 	}
@@ -186,8 +186,8 @@ replace_current(struct supervisor *supervisor, struct generation *generation)
 			apply_log_level(supervisor, generation->conf);
 	}
 	if (is_stale)
-		(void)disabled_save(generation->conf,
-		    generation->live_settings.disabled, sandbox_write_advice);
+		(void)disabled_save(
+		    generation->conf, generation->live_settings.disabled);
 	supervisor->current = generation;
 }
 
@@ -433,5 +433,5 @@ supervisor_set_disabled(
 	}
 	supervisor_send_settings(supervisor);
 	return disabled_save(supervisor->current->conf,
-	    supervisor->current->live_settings.disabled, sandbox_write_advice);
+	    supervisor->current->live_settings.disabled);
 }

@@ -128,7 +128,7 @@ change_log_edit(
 		if (targets_is_empty(rrset->edited))
 			continue;
 		sbuf_init(&line, buf, sizeof(buf));
-		sbuf_addf(&line, "zone %.200s: direct edit: ",
+		sbuf_addf(&line, "zone %.200s: edit by hand: ",
 		    name_text(log->session->zone, name_buf));
 		sbuf_addf(&line, "%.400s %s differs on",
 		    name_text(&owner, name_buf), type_text(rrset->type, type));

@@ -23,9 +23,7 @@ fail_permission(struct session *session, size_t target, int rcode)
 {
 	if (rcode == RCODE_REFUSED || rcode == RCODE_NOTAUTH)
 		session_fail(session, target,
-		    "update refused (%s); check that the server is primary for "
-		    "this zone, and allows our key and source address to "
-		    "update TXT and CNAME at and below _ddns-mux",
+		    "update refused (%s); check the server's update policy",
 		    rcode_text((unsigned)rcode));
 	else if (is_error_response(rcode))
 		session_fail(session, target,

@@ -203,10 +203,8 @@ handle_ready(struct session *session, size_t target)
 		 * PowerDNS closes the connection after the SOA if 100 records
 		 * exceed one message, or if one is malformed.
 		 */
-		session_fail(session, target,
-		    "AXFR aborted by the server; see its log. For large "
-		    "records in PowerDNS, set workaround-11804=yes (4.8 or "
-		    "later); for malformed ones, run \"pdnsutil check-zone\"");
+		session_fail(
+		    session, target, "AXFR aborted by the server; see its log");
 	} else if (io == STREAM_CLOSED) {
 		session_fail(
 		    session, target, "connection closed by the server");
@@ -263,8 +261,8 @@ poll_targets(struct session *session, target_set targets, unsigned max_idle,
 			handle_ready(session, t);
 		else if (now_us - conn->active_us >= idle_us)
 			session_fail(session, t,
-			    "timeout over TCP: check the server and any "
-			    "firewall");
+			    "timeout over TCP; check the network path to the "
+			    "server");
 	}
 }
 
@@ -322,7 +320,7 @@ session_exchange(struct session *session, size_t target)
 	    &expected, session->response, session->response_len, &response);
 	if (!session_accepts_response(&response)) {
 		session_fail(session, target,
-		    "invalid response (%s); check the key and the clock",
+		    "invalid response (%s); see the server's log",
 		    rcode_text(response.rcode));
 		return SESSION_FAILED;
 	}
@@ -351,12 +349,10 @@ session_query_soa(
 		return true;
 	if (rcode == RCODE_NOTAUTH)
 		session_fail(session, target,
-		    "our key is rejected (NOTAUTH); check its name and secret, "
-		    "and the clock");
+		    "our key is rejected (NOTAUTH); see the server's log");
 	else
 		session_fail(session, target,
-		    "no SOA record (%s); check that the zone exists there, and "
-		    "that our key may query it",
+		    "no SOA record (%s); check that the zone exists there",
 		    rcode_text((unsigned)rcode));
 	return false;
 }
@@ -389,11 +385,8 @@ static void
 fail_comparison(struct session *session, size_t target, const struct diff *diff)
 {
 	if (targets_contain(diff->too_large, target))
-		session_fail(session, target,
-		    "too large to compare: over %zu million names, or over %zu "
-		    "MiB of differences; if its zone is correct, load it into "
-		    "the other servers",
-		    NAME_SUMS_MAX / 2 / 1000000, DIFF_SIZE_MAX >> 20);
+		session_fail(
+		    session, target, "too large to compare; see ddns-mux(8)");
 	else
 		session_fail(session, target, "out of memory");
 }
@@ -407,19 +400,12 @@ fail_transfer(struct session *session, size_t target)
 
 	if (transfer->rcode == RCODE_SERVFAIL)
 		session_fail(session, target,
-		    "AXFR failed (SERVFAIL); see the server's log. Causes "
-		    "include an RRset over 64 kB in Knot, and "
-		    "outgoing-axfr-expand-alias in PowerDNS");
+		    "AXFR failed (SERVFAIL); see the server's log");
 	else if (transfer->rcode != RCODE_NOERROR)
 		session_fail(session, target,
-		    "AXFR refused (%s); allow it for our key: "
-		    "TSIG-ALLOW-AXFR in PowerDNS, allow-transfer in BIND, "
-		    "\"action: transfer\" in Knot%s",
-		    rcode_text(transfer->rcode),
-		    transfer->rcode == RCODE_REFUSED
-			? ". PowerDNS also refuses it in NSEC3 narrow mode"
-			: ". Other causes are that the server has no such "
-			  "zone, and disable-axfr in PowerDNS");
+		    "AXFR refused (%s); check that the zone exists there and "
+		    "allows our key",
+		    rcode_text(transfer->rcode));
 	else if (transfer->bad_owner.len > 0)
 		session_fail(session, target, "AXFR failed: %s at %.200s",
 		    transfer->error, name_text(&transfer->bad_owner, owner));

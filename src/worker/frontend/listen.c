@@ -11,10 +11,9 @@ static const char *
 bind_error_advice(int error)
 {
 	if (error == EADDRINUSE)
-		return "; check for another daemon (changing to or from a "
-		       "wildcard address requires a restart)";
+		return "; check for another daemon";
 	/* Privileges are dropped once the initial listeners are bound. */
-	return error == EACCES ? ": a privileged port requires starting as root"
+	return error == EACCES ? "; a privileged port requires starting as root"
 			       : "";
 }
 
@@ -38,8 +37,7 @@ open_listener(struct listener *listener, const struct addr *addr, bool is_tcp)
 	log_notice(
 	    "listening on %s %s", proto, addr_text(&listener->addr, text));
 	if (sock_is_nonlocal(addr))
-		log_warn("listen_%s %s: address not assigned to this host; "
-			 "check it, unless it is added later",
+		log_warn("listen_%s %s: address not assigned to this host",
 		    proto, text);
 	return true;
 }

@@ -22,9 +22,8 @@ publish_unmarked(
 	if (targets == publish->plan->targets) {
 		/* Warn of lost markers, but not of a new installation. */
 		log_line(was_marked ? LEVEL_WARNING : LEVEL_NOTICE,
-		    "zone %s: no bookkeeping records at _ddns-mux on any name "
-		    "server: creating them; names that already differ may "
-		    "become conflicts",
+		    "zone %s: no bookkeeping records on any name server; "
+		    "creating them",
 		    zone);
 		return true;
 	}
@@ -37,10 +36,8 @@ publish_unmarked(
 		bool is_new = was_marked && publish->status[t].verified_s == 0;
 
 		log_line(is_new ? LEVEL_NOTICE : LEVEL_WARNING,
-		    "zone %s: target %s: no bookkeeping record at "
-		    "_ddns-mux: copying what it lacks from the other name "
-		    "servers; records that only this server has then "
-		    "become conflicts",
+		    "zone %s: target %s: no bookkeeping records; filling it "
+		    "from the other name servers",
 		    zone, publish->conf->targets[t].name);
 	}
 	return true;
@@ -51,18 +48,13 @@ static const char *
 outdated_text(const struct plan *plan, size_t t)
 {
 	if (!plan_is_outdated(plan, t))
-		return "it is older than a disabled name server, and is "
-		       "repaired when that server is enabled; updates continue";
+		return "older than a disabled name server; enable that server";
 	if (plan->is_comparable)
-		return "it is new or was restored, and is being repaired; "
-		       "until then, updates fail if they need it";
+		return "being refilled";
 	if (!marker_exists(&plan->known))
-		return "updates fail, because a zone without bookkeeping "
-		       "records needs all name servers; to go on without the "
-		       "others, run \"ddns-muxctl disable\"";
-	return "it is new, was restored, or has lost its bookkeeping records: "
-	       "updates fail until the other name servers are up; to go on "
-	       "without them, run \"ddns-muxctl disable\"";
+		return "a zone without bookkeeping records needs all name "
+		       "servers; start the others";
+	return "updates fail until the other name servers are up; start them";
 }
 
 /*
@@ -229,9 +221,8 @@ explain_edit_right(const struct plan *plan)
 	    plan->edits->right == RIGHT_DELAYED)
 		return NULL;
 	if (plan->edits->right == RIGHT_CONTESTED)
-		return "because another ddns-mux has another sync_edits_from, "
-		       "or another server is a clone of this one or shares its "
-		       "database; correct that, and reload each ddns-mux";
+		return "because another server claims to be the edit source; "
+		       "check sync_edits_from on each host";
 	TARGETS_FOREACH (t, plan->read) {
 		if (plan->findings[t].conflicts > 0)
 			return "until all conflicts are resolved";
@@ -250,8 +241,8 @@ describe_edit_right(const struct plan *plan, size_t target, struct sbuf *text)
 	/* A pass without a comparison has not judged the right. */
 	if (target != plan->edit_source || !plan->is_comparable || why == NULL)
 		return;
-	sbuf_addf(text, "%sdirect edits are not copied %s",
-	    text->len > 0 ? "; " : "", why);
+	sbuf_addf(text, "%s by hand are not copied %s",
+	    text->len > 0 ? ". Edits" : "edits", why);
 }
 
 /* Sets a target's reason, and logs it after prefix if it has changed. */
@@ -318,7 +309,7 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 	if (target == publish->plan->edit_source &&
 	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
-		sbuf_add(&reason, "; until then, direct edits are not copied");
+		sbuf_add(&reason, ". Until then, edits by hand are not copied");
 	set_reason(
 	    publish, target, LEVEL_WARNING, "not in sync: ", reason.text);
 	set_state(publish, target, SYNC_FAILED);
@@ -337,8 +328,7 @@ publish_abandoned(const struct publish *publish, size_t target)
 		return;
 	/* The transfer is repeated, so this is only a notice. */
 	set_reason(publish, target, LEVEL_NOTICE, "",
-	    "its transfer is slow, so other zones and name servers go first; "
-	    "see the server's log if this persists");
+	    "its transfer is slow; see the server's log if this persists");
 	set_state(publish, target, SYNC_UNVERIFIED);
 }
 
@@ -376,8 +366,8 @@ publish_state(
 		   VERSION_OF_MS(wall_ms() + SKEW_MAX_MS)) {
 		/* Future versions are accepted, so only this shows the skew. */
 		sbuf_add(&reason,
-		    "its bookkeeping records have times ahead of this host's "
-		    "clock; check the clock of each host that runs ddns-mux");
+		    "its bookkeeping records are ahead of this host's clock; "
+		    "check the clock of each host that runs ddns-mux");
 	}
 	/* It is normal for a source to have no right during its repair. */
 	if (!is_repeated && state != SYNC_BEHIND)

@@ -259,7 +259,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     assert daemon.ctl("disable", "TWO") == (
         "disabled: no updates are forwarded\n"
         "missed updates are repaired only in sync_zones\n"
-        "a restart will undo this: state_dir is not set\n")
+        "a restart will undo this; set state_dir\n")
     daemon.wait_log("target two: disabled")
     assert_responds(daemon.udp)
     daemon.ctl("reload")
@@ -358,11 +358,11 @@ def test_damaged_list_of_disabled_targets_is_reported(controlled, tmp_path):
 
 def test_disable_says_when_it_is_not_saved(controlled, tmp_path):
     daemon, *_ = controlled()
-    assert "state_dir is not set" in daemon.ctl("disable", "two")
+    assert "set state_dir" in daemon.ctl("disable", "two")
     (tmp_path / "disabled").mkdir()
     daemon, *_ = controlled(state_dir=str(tmp_path))
     daemon.wait_log("disabled: Is a directory; all targets are enabled")
-    assert "cannot write" in daemon.ctl("disable", "two", status=1)
+    assert "cannot be written" in daemon.ctl("disable", "two", status=1)
     assert target_states(daemon) == ["up", "disabled"]
 
 

@@ -59,7 +59,7 @@ def test_wait_fails_if_a_restarted_target_refuses_updates(rig, zones):
     daemon, first, _ = rig.start("pdns", "pdns", sync_zones=zones)
     daemon.update(*claim("laptop", "one"))
     reconfigure(first, "dnsupdate=yes", "dnsupdate=no")
-    eventually(lambda: "without dnsupdate=yes" in text(
+    eventually(lambda: "updates refused" in text(
         daemon, "wait", "--timeout", "1", first.name, status=1), True)
     reconfigure(first)
     daemon.wait()
@@ -149,9 +149,9 @@ def test_edit_source_is_shown(rig, tmp_path):
                 for row in report(daemon)["zones"]} == {
             (source.name, True, is_copied), (other.name, False, False)}
 
-    check("knot-1 is the edit source: make direct edits only there", True)
+    check("knot-1 is the edit source; edit by hand only there", True)
     with daemon.without(source):
-        check("will be undone when it returns; send changes through", False)
+        check("on the others will be undone; send changes through", False)
         eventually(lambda: "edit source, but is down" in page.read_text(), True)
         other.edit("add printer 60 A 192.0.2.9")
     daemon.wait()
@@ -182,6 +182,7 @@ def test_update_missed_outside_sync_zones_is_shown(rig):
     shown = text(daemon, "status", status=1)
     assert f"{second.name}: missed 1 update outside sync_zones" in shown
     assert FORWARD in shown and "ddns-muxctl sync" in shown
+    assert "and then reload" in shown
     assert f"{first.name}: missed" not in shown
     daemon.sync_from(first)
     daemon.reload()
@@ -202,7 +203,8 @@ def test_wrong_target_secret_has_one_cause(rig, stack, kind):
     found = report(daemon, 1)
     reasons = [row["reason"] for row in found["targets"] + found["zones"]
                if row["reason"]]
-    assert len(reasons) == 1 and "wrong secret" in reasons[0]
+    cause = "our key is rejected" if kind == "pdns" else "wrong secret"
+    assert len(reasons) == 1 and cause in reasons[0]
     assert not daemon.log.find("no SOA record")
 
 

@@ -11,6 +11,7 @@ import pytest
 import mux
 import status_check
 import wire
+from guide import explained
 from servers import FORWARD, REVERSE4, random_key
 from shim import fixture_library, fixture_shim  # noqa: F401
 from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, STATIC, Daemon,
@@ -76,7 +77,7 @@ def test_outage_that_has_ended_is_only_a_recent_problem(rig, fault):
 def test_reload_that_changes_nothing_changes_no_status(rig):
     daemon, *_ = rig.quick_start("pdns", "pdns")
     daemon.reload()
-    assert "make direct edits only there" in check(daemon, "OK")
+    assert "edit by hand only there" in check(daemon, "OK")
 
 
 def test_key_fault_lasts_until_the_key_changes_or_for_a_while(rig, shim):
@@ -197,7 +198,7 @@ def test_zone_that_was_never_synced_needs_all_servers(rig):
     daemon = Daemon(rig, **QUICK_START)
     daemon.links[down].cut("refused")
     rig.stack.enter_context(daemon)
-    assert "ddns-muxctl disable" in check(daemon, "down")
+    assert "needs all name servers" in check(daemon, "down")
     daemon.ctl("disable", down.name)
     check(daemon, "degraded")
 
@@ -317,10 +318,12 @@ def test_failure_says_that_the_servers_are_slow(rig, zone):
     for link in daemon.links.values():
         link.delay_s = 0.7
     assert daemon.send("add a 60 TXT a", zone=zone) == "SERVFAIL"
-    daemon.wait_log(rf"name=a\.{zone}: .*slow.*raise timeout_ms")
+    assert "timeout_ms" in explained(daemon.wait_log(
+        rf"name=a\.{zone}: .*update .*")[0])
     wait_down(daemon, *rig.servers)
     assert daemon.send("add b 60 TXT b", zone=zone) == "SERVFAIL"
-    daemon.wait_log(rf"name=b\.{zone}: .*slow.*raise timeout_ms")
+    assert "timeout_ms" in explained(daemon.wait_log(
+        rf"name=b\.{zone}: .*update .*")[0])
     daemon.timeout = {"timeout_ms": 10000}
     daemon.reload()
     assert daemon.send("add b 60 TXT b", zone=zone) == "NOERROR"

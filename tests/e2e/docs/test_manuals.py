@@ -8,11 +8,13 @@ its default. Its error messages reveal types, ranges and keywords."""
 import collections
 import dataclasses
 import functools
+import pathlib
 import re
 import subprocess
 
 import pytest
 
+import guide
 import mux
 from servers import find_program
 
@@ -82,6 +84,40 @@ def test_synopsis_matches_usage(usage, manual):
     for option in re.findall(r"(?<![\w-])-(-?[\w-]+)", " ".join(synopsis)):
         options = [option] if option[0] == "-" else option
         assert {f"-{o}" for o in options} <= described
+
+
+# Messages
+
+
+MESSAGE_MAX = 120  # characters of a format string
+# Two semicolons, or a choice of actions after one
+CHAINED = re.compile(r"\w.*; [a-z].*(; [a-z]|, or )")
+
+
+def messages():
+    """Yields the string literals in src/ that are one line of prose."""
+    literal = r'"((?:\\.|[^"\\\n])*)"'
+    token = rf"(?s)/\*.*?\*/|'\\?.'|((?:{literal}[\s\\]*)+)"
+    for path in (mux.ROOT / "src").rglob("*.[ch]"):
+        for adjacent, _ in re.findall(token, path.read_text()):
+            text = "".join(re.findall(literal, adjacent)).removesuffix(r"\n")
+            if r"\n" not in text:
+                yield text.replace("\\", "")
+
+
+def test_messages_are_short_and_not_chained():
+    found = list(messages())
+    assert any("permissions are too open" in text for text in found)
+    assert [text for text in found
+            if len(text) > MESSAGE_MAX or CHAINED.search(text)] == []
+
+
+def test_diagnostics_exist_and_are_in_order():
+    programs = b"".join(pathlib.Path(path).read_bytes()
+                        for path in (mux.BINARY, mux.CTL))
+    entries = list(guide.diagnostics())
+    assert [words for words in entries if words.encode() not in programs] == []
+    assert entries and entries == sorted(entries, key=str.lower)
 
 
 # Settings

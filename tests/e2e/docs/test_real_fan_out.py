@@ -177,6 +177,7 @@ def change_control_socket(kea):
     kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "";')
     kea.restart("ddns-mux")
     assert "control_socket is turned off" in kea.shell("ddns-muxctl").stdout
+    assert "see the log" in kea.shell("ddns-muxctl lookup three").stdout
 
 
 @needs.namespaces

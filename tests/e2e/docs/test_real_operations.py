@@ -150,11 +150,11 @@ def test_secondary_is_converted(empty_site):
     site.kea.start("ddns-mux")
     for zone in ZONES:
         site.wait_log(f"zone {zone}.: target pdns-2: not in sync: update "
-                      "refused...primary")
+                      "refused...update policy")
     transfer_from_first(site)
     assert any("_ddns-mux" in line for line in records(second))
-    assert "is a secondary for this zone" in site.kea.shell(
-        f"ddns-muxctl probe pdns-2 {ZONES[1]}").stdout
+    assert "must be a primary" in guide.explained(site.kea.shell(
+        f"ddns-muxctl probe pdns-2 {ZONES[1]}").stdout)
     site.do(guide.renamed(guide.section("ADOPTING 5.1")[0], ns2="pdns-2"))
     for command in steps_to_add("pdns-2")[-1].commands:
         site.kea.run(command.script)

@@ -146,3 +146,16 @@ def faster_deletions(backend):
 def sections():
     """Returns the names of all sections that contain blocks."""
     return {b.section for blocks in GUIDES.values() for b in blocks}
+
+
+def diagnostics():
+    """Returns {words of a message: explanation} from ddns-mux(8)."""
+    manual = (ROOT / "doc/ddns-mux.8").read_text()
+    entries = re.findall(r'(?s)\.It Sy "(.*?)"\n(.*?)(?=\n\.It|\n\.El)', manual)
+    return {words: " ".join(text.split()) for words, text in entries}
+
+
+def explained(message):
+    """Returns the message, followed by what the manual says about it."""
+    return " ".join([message.strip(), *(
+        text for words, text in diagnostics().items() if words in message)])

@@ -251,7 +251,9 @@ class Mux:
         while True:
             done = subprocess.run(command, capture_output=True, text=True,
                                   timeout=START_LIMIT, check=False, **kwargs)
-            is_checking = "wait" not in words and "checking" in done.stdout
+            # As a reason, after a colon, the word lasts as long as an outage.
+            is_checking = ("wait" not in words and
+                           re.search("(?<!: )checking", done.stdout))
             if not (is_settled and is_checking) or time.monotonic() > deadline:
                 break
             time.sleep(POLL_S)

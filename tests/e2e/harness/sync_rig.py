@@ -504,7 +504,7 @@ class Rig:
                           sync_edits_from=self.servers[0].name)
 
     def edit(self, source, *lines, zone=FORWARD):
-        """A direct edit that is expected to reach all servers."""
+        """An edit by hand that is expected to reach all servers."""
         for server in source, self.control:
             server.edit(*lines, zone=zone)
 

@@ -181,7 +181,7 @@ def reset(stream):
 
 BEHAVIOURS = {
     "refused": (in_parts([], rcode=wire.REFUSED, signed=False),
-                "AXFR refused (REFUSED); allow it for our key"),
+                "AXFR refused (REFUSED); check that the zone"),
     "wrong secret": (wrong_secret, "TSIG verification failed"),
     "bad MAC": (in_parts([SOA_RR], [SOA_RR], change=lambda data: wire.flip(
         data, len(data) - 10)), "TSIG verification failed"),
@@ -298,7 +298,7 @@ def test_sync_dry_run_prints_the_changes(compare):
 update delete h2.{ZONE}. 300 IN A 192.0.2.1
 ; {ZONE}.: at t2 t3
 update add h1.{ZONE}. 300 IN A 192.0.2.1
-; names to change: 2; t1 has 1
+; names to change: 2; names on t1: 1
 ; names that t2 will lose: 1
 ; names that t3 will lose: 0
 """

@@ -125,4 +125,4 @@ def test_refused_transfer_is_explained(servers, tmp_path, name):
                             mux.config_text(targets))
     [line] = muxctl(file, "compare", status=2).stderr.splitlines()
     assert line.startswith(
-        f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); allow")
+        f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); check")

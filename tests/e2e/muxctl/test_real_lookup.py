@@ -85,7 +85,7 @@ def test_names_that_kea_did_not_get(rig):
     assert verdict(daemon, "192.0.2.103") == "taken_by_static_record"
     for address in "192.0.2.102", "2001:db8::a":
         assert verdict(daemon, address) == "taken_by_client"
-    assert "DHCPv4 and DHCPv6" in look_up(daemon, f"laptop.{FORWARD}", 1)
+    assert "dual-stack" in look_up(daemon, f"laptop.{FORWARD}", 1)
     assert verdict(daemon, f"MAIL.{FORWARD}", 0) == "registered"
     for unknown in (f"none.{FORWARD}", f"x.apps.{FORWARD}", "192.0.2.200"):
         assert verdict(daemon, unknown) == "unknown"
@@ -95,7 +95,7 @@ def test_names_that_kea_did_not_get(rig):
     daemon.stop()
     other.edit("add mail 600 A 192.0.2.26")
     assert "DIFFER" in look_up(daemon, f"mail.{FORWARD}", 1)
-    assert "does not respond" in look_up(daemon, f"www.{FORWARD}", 0)
+    assert "no response" in look_up(daemon, f"www.{FORWARD}", 0)
     daemon.links[other].cut("silent")
     assert "not every name server" in look_up(daemon, f"www.{FORWARD}", 1)
 
@@ -118,7 +118,7 @@ def test_rejections_are_explained(rig):
     daemon.update(*renew("b", "c"), rcode="NXRRSET")
     eventually(lambda: len(problems(daemon)), 3)
     daemon.reload()
-    assert "DHCPv6" not in look_up(daemon, f"b.{FORWARD}", 1)
+    assert "dual-stack" not in look_up(daemon, f"b.{FORWARD}", 1)
 
     # Later changes supersede a problem. Its time is in whole seconds.
     eventually(lambda: time.time() > problems(daemon)[0]["at"] + 1, True)
@@ -148,7 +148,7 @@ def test_only_an_undone_edit_is_a_problem(rig):
     other.edit("add <undone> 600 A 192.0.2.9")
     daemon.wait()
     daemon.wait_log(rf"warning: .*<undone>\.{FORWARD}: {other.name}: "
-                    "direct edit undone")
+                    "edit by hand undone")
     eventually(lambda: [(p["name"], p["cause"]) for p in problems(daemon)],
                [(f"<undone>.{FORWARD}", "edit_undone")])
 

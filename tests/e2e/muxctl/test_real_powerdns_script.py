@@ -211,15 +211,16 @@ def test_signed_notify_stays_signed(server):
         "pdnsutil get-meta example.org"))[1] == "transfer"
 
 
-@pytest.mark.parametrize("default_files", [f"echo launch= >{CONF}", "true"],
-                         ids=["unusable", "usable"])
-def test_other_config_dir_is_named(server, default_files):
+@pytest.mark.parametrize("default_files, cause", [
+    (f"echo launch= >{CONF}", "pdnsutil cannot read the database"),
+    ("true", "uses other files")], ids=["unusable", "usable"])
+def test_other_config_dir_is_named(server, default_files, cause):
     server.host.run("cp -a /etc/powerdns /etc/other; sed -i "
                     "s,/etc/powerdns,/etc/other, /etc/other/pdns.conf; "
                     + default_files)
     server.host.arguments["pdns"] = ["--config-dir=/etc/other"]
-    advice, = server.refusal("runs with --config-dir")
-    shell = repr(advice.replace("DIRECTORY", "/etc/other"))
+    assert "PDNS_OPTIONS" in f"{server.refusal(cause)} {guide.explained(cause)}"
+    shell = "'env PDNS_OPTIONS=--config-dir=/etc/other sh'"
     with pytest.raises(AssertionError, match="restart PowerDNS to enable"):
         server.set_up(shell=shell)
     server.host.restart("pdns")
@@ -256,9 +257,10 @@ def test_rcctl_restarts_powerdns(server):
 def test_parent_domain_is_not_taken_for_a_zone(server):
     server.site.edit(MUX_CONF, lambda old: old.replace(
         " zones = [", ' zones = [ "in-addr.arpa",'))
-    assert "export --zone" in server.refusal("only a parent domain")
+    server.refusal("does not exist here")
+    assert "export --zone" in guide.explained("does not exist here")
     server.set_up(f"--zone example.org --zone {OTHER_ZONE}")
-    assert "in-addr.arpa.: zone not served; if this name" in server.kea.shell(
+    assert "in-addr.arpa.: zone not served; for a zone" in server.kea.shell(
         "ddns-muxctl probe").stdout
     server.kea.run(f"ddns-muxctl probe ns1 {OTHER_ZONE}")
 
@@ -266,7 +268,8 @@ def test_parent_domain_is_not_taken_for_a_zone(server):
 def test_disable_axfr_is_named(server):
     server.configure("disable-axfr=yes")
     assert "disable-axfr" in server.site.ssh(server.script(), server.host.name)
-    assert "disable-axfr" in server.kea.shell("ddns-muxctl probe").stdout
+    assert "disable-axfr" in guide.explained(
+        server.kea.shell("ddns-muxctl probe").stdout)
     server.configure("disable-axfr=no")
     server.host.restart("pdns")
     server.set_up()
@@ -281,6 +284,6 @@ def test_shared_database_is_named(server):
         single, '{ name = "ns2"; address = "192.0.2.2"; %s }'
         % re.search(r"\btsig = .*", single)[0]))
     server.kea.start("ddns-mux")
-    server.site.wait_log("shares its database")
+    server.site.wait_log("another server claims to be the edit source")
     server.kea.write(MUX_CONF, single)
     server.kea.run("ddns-muxctl reload && ddns-muxctl wait --timeout 50")

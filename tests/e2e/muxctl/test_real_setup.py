@@ -90,7 +90,7 @@ def test_init_writes_another_file_for_a_user(kea):
     ("", "--zone 192.0.2.0/24 a=192.0.2.1", "its reverse zone"),
     ("", "--zone 2001:db8::/64 a=192.0.2.1", "its reverse zone"),
     ("", "--key-file /none a=b", "/none: No such file"),
-    (f"echo {SECRET} >key", "--key-file key a=b", "hmac-sha256:NAME:FILE"),
+    (f"echo {SECRET} >key", "--key-file key a=b", "ALGORITHM:NAME:FILE"),
     (f"echo {SECRET} >key", "--key-file hmac-md5::key a=b", "invalid key name"),
     (f"echo {SECRET} >key", "--key-file a:b:key a=b", "unknown algorithm"),
     ("echo a:b:c >key", "--key-file a:b:key a=b", "only the path"),
@@ -143,7 +143,7 @@ def test_check_in_a_private_directory_names_the_cause(kea, advice):
     enter = "cd " + kea.run("mktemp -d -p /run")
     done = kea.shell(f"{enter}{INIT} -f conf a=b && ddns-mux -n -f conf")
     assert done.returncode == 1 and "No such file" not in done.stdout
-    assert "not in /etc/ddns-mux; install it there, or let" in done.stdout
+    assert "not in /etc/ddns-mux; install it there" in done.stdout
     kea.run(f"{enter}{advice} && ddns-mux -n -f conf")
 
 
@@ -363,7 +363,7 @@ def test_probe_warns_of_a_partly_signed_zone(empty_site, names):
     signed.run("pdnsutil secure-zone example.org")
     site.follow("README 1")
     site.follow("README 2")
-    assert re.findall(r"(\S+): OK.*signed on (\S+), but not on (\S+):",
+    assert re.findall(r"(\S+): OK.*signed on (\S+), but not on (\S+);",
                       site.kea.run("ddns-muxctl probe")) == [
                           ("example.org.", *names)]
     unsigned.write("/root/key", signed.run(

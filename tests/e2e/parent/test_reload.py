@@ -290,7 +290,7 @@ def test_failed_reload_suggests_a_remedy(start, targets):
     daemon.rewrite([one], control_socket=True,
                    listen_udp="{}:{}".format(*other.udp))
     text = daemon.ctl("reload", status=1)
-    assert "see the log" in text and "restart the service" in text
+    assert "cannot start workers" in text and "restart the service" in text
 
 
 @needs.namespaces
@@ -301,7 +301,7 @@ def test_privileged_port_requires_a_restart(start, targets):
     os.chown(daemon.file, 65534, 65534)
     reload_fails(daemon, mux.config_text([one], user="nobody", listen_udp=[
         "127.0.0.1:0", "127.0.0.1:53"]),
-        "cannot listen on udp 127.0.0.1:53: Permission denied: "
+        "cannot listen on udp 127.0.0.1:53: Permission denied; "
         "a privileged port requires starting as root")
 
 

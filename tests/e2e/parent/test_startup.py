@@ -122,7 +122,7 @@ def test_check_takes_a_file_in_a_private_directory_as_a_copy(tmp_path, owner):
     copy.write_text(
         text.replace("more.conf", "user.conf").replace('user = "nobody";', ""))
     done = validate()
-    assert done.returncode == 1 and 'another "user"' in done.stderr
+    assert done.returncode == 1 and 'change "user"' in done.stderr
 
     # The user must still be able to read the files that the copy names.
     copy.write_text(text)

@@ -31,18 +31,18 @@ def soa(r):
 
 DIAGNOSES = {
     "good": (soa, ok, "OK: updates are accepted"),
-    "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key:",),
-    "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret:",),
+    "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key;",),
+    "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret;",),
     "clock-ahead": (clock_ahead(4000),) * 2 + (
         "clock skew of (4000|3999) s: the server's clock is ahead of ours",),
     "clock-behind": (clock_ahead(-4000),) * 2 + (
         "clock skew of (4000|4001) s: the server's clock is behind ours",),
     "zone": (custom_reply(rcode=REFUSED), custom_reply(rcode=NOTAUTH),
              "zone not served"),
-    "refused": (soa, custom_reply(rcode=REFUSED), "updates refused:"),
+    "refused": (soa, custom_reply(rcode=REFUSED), "updates refused;"),
     "PowerDNS": (unsigned(NOTAUTH), unsigned(REFUSED),
-                 "unknown key, wrong secret, or clock skew"),
-    "silence": (drop, drop, "timeout:"),
+                 "our key is rejected"),
+    "silence": (drop, drop, "timeout;"),
     "no-updates": (soa, drop, "responds to queries but not to updates:"),
     "truncated": (by_transport(custom_reply(tc=1), soa),
                   by_transport(custom_reply(tc=1), ok),
@@ -77,7 +77,7 @@ def test_probe_covers_every_target_and_zone(start, targets):
     daemon.stop()
     before = len(dead.received)
     good = "OK: updates are accepted"
-    bad = "timeout: check the server, and that any firewall allows TCP and UDP"
+    bad = "timeout; check the network path to the server"
     assert daemon.ctl("probe", status=1).splitlines() == [
         f"one a.example.: {good}", f"one b.example.: {good}",
         f"two b.example.: {good}",

@@ -13,6 +13,7 @@ from functools import partial
 
 import pytest
 
+from guide import explained
 from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
                      random_key, wait_until, without_metadata)
@@ -24,11 +25,11 @@ CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
 
 OK = "OK: updates are accepted"
-KEY = "unknown key: "
-SECRET = "wrong secret: "
-ANY_OF_THREE = "unknown key, wrong secret, or clock skew: PowerDNS"
+KEY = "unknown key; "
+SECRET = "wrong secret; "
+ANY_OF_THREE = "our key is rejected; "
 NOT_SERVED = "zone not served"
-REFUSED = "updates refused: "
+REFUSED = "updates refused; "
 CLOCK = r"clock skew of (\d+) s: the server's clock is {} ours"
 COLUMNS = ["bind", "knot", "pdns"]
 # Fault: expected diagnosis for each of these servers.
@@ -99,11 +100,11 @@ def test_probe_diagnoses_the_server(group, start, kind, fault):
 def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group.servers[kind]
     server.freeze()
-    assert "timeout: " in run_probe(group, start, kind, "nothing", 1)
+    assert "timeout; " in run_probe(group, start, kind, "nothing", 1)
     server.thaw()
     server.stop()
     for fault in ("nothing", "by-tcp"):
-        assert "unreachable: " in run_probe(group, start, kind, fault, 1)
+        assert "unreachable; " in run_probe(group, start, kind, fault, 1)
     server.start()
     assert OK in run_probe(group, start, kind, "nothing", 0)
 
@@ -125,12 +126,12 @@ def test_status_shows_a_wrong_key_without_clients(group, start, kind, fault):
     ("bind", "TEMPLATE", "transfer {{ {host}", "transfer {{ none",
      "AXFR refused"),
     ("bind", "ZONE", "allow-update {{ {keys} }}",
-     "update-policy {{ grant mux zonesub A; }}", "below _ddns-mux"),
+     "update-policy {{ grant mux zonesub A; }}", "TXT and CNAME"),
     ("knot", "TEMPLATE", "action: [update, transfer]", "action: update",
      "AXFR refused"),
     ("knot", "TEMPLATE", "action: [update, transfer]",
      "action: [update, transfer]\n    update-type: [A, TXT]",
-     "below _ddns-mux"),
+     "TXT and CNAME"),
     ("pdns", "TEMPLATE", "daemon=no", "disable-axfr=yes", "AXFR refused")],
     ids=["bind-axfr", "bind-stamps", "knot-axfr", "knot-stamps", "pdns-axfr"])
 def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
@@ -143,7 +144,7 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     assert OK in daemon.ctl("probe", kind)
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
-    assert expected in daemon.ctl("probe", status=1)
+    assert expected in explained(daemon.ctl("probe", status=1))
 
 
 def test_probe_accepts_inline_signing(stack, start, tmp_path):
@@ -196,20 +197,21 @@ def with_other_network(server, stack):
 
 DHCP_TYPES = " or ".join(f"r:getQType() == pdns.{name}"
                          for name in ("A", "AAAA", "PTR", "TXT", "DHCID"))
-# Server, change of its configuration, exit status, and the line's text.
+# Server, change of its configuration, exit status, and the line's text followed
+# by its explanation in the manual.
 SETTINGS = {
     "lua-types": (PowerDNS, partial(with_lua_policy, condition=DHCP_TYPES), 1,
-                  ".*lua-dnsupdate-policy-script.* all names and types .*"),
+                  ".* all names and types.* lua-dnsupdate-policy-script .*"),
     "lua-key": (PowerDNS, partial(
         with_lua_policy, condition='r:getTsigName():equal("mux.")'), 0, OK),
     "dnsproxy": (Knot, with_dnsproxy, 1,
-                 ".*another server.* catch-nxdomain in mod-dnsproxy"),
+                 ".*do not forward.* catch-nxdomain in mod-dnsproxy."),
     "unsigned": (PowerDNS, without_required_key, 0,
                  f"{OK}; warning: .*unsigned.*{HOST}.*TSIG-ALLOW-DNSUPDATE.*"),
     "address": (PowerDNS, with_other_network, 1,
-                f"{REFUSED}.*address is {HOST},.* allow-dnsupdate-from .*"),
+                f"{REFUSED}.*address is {HOST}.* allow-dnsupdate-from .*"),
     "yadifa": (Yadifa, lambda server, stack: None, 1,
-               ".*prerequisite by value.*YADIFA.*sync_zones"),
+               ".*true prerequisite.*cannot be synced.*YADIFA.*"),
 }
 
 
@@ -232,8 +234,8 @@ def test_probe_names_the_setting(stack, start, tmp_path, case):
     daemon.rewrite([server.as_target("ns")], [CLIENT_KEY],
                    control_socket=True, sync_zones=[FORWARD])
     for command in ["reload"], ["ping"]:
-        assert re.fullmatch(f"ns {FORWARD}: {expected}\n",
-                            daemon.ctl("probe", status=status))
+        assert re.fullmatch(f"ns {FORWARD}: {expected}",
+                            explained(daemon.ctl("probe", status=status)))
         assert not stamps(server)
         daemon.ctl(*command)
 
@@ -256,8 +258,8 @@ def test_new_marker_does_not_change_the_result(stack, start, tmp_path, case):
     daemon.ctl("probe", status=status)
     for number in range(1, link.updates + 1):
         link.updates, link.on_update = 0, partial(write_marker, number)
-        assert re.fullmatch(f"ns {FORWARD}: {expected}\n",
-                            daemon.ctl("probe", status=status))
+        assert re.fullmatch(f"ns {FORWARD}: {expected}",
+                            explained(daemon.ctl("probe", status=status)))
 
 
 @pytest.mark.parametrize("is_marked", [False, True])

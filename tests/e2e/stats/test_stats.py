@@ -491,7 +491,7 @@ def test_reload_names_a_new_directory(start, targets, stats):
     daemon.rewrite([one], control_socket=True, **stats.settings)
     daemon.ctl("reload")
     if daemon.log.find("sandbox: pledge"):
-        daemon.wait_log("warning: stats_file .*requires a restart", LIMIT)
+        daemon.wait_log("warning: stats_file .*can write to the dir", LIMIT)
         assert not stats.path.exists()
     else:
         wait_for(stats.path.exists, "file not written", LIMIT)

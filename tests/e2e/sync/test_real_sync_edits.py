@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""sync_edits_from: direct edits on one real server reach the others, and a loss
-of data is not taken for an edit. The settings are those of README."""
+"""sync_edits_from: edits by hand on one real server reach the others, and a
+loss of data is not taken for an edit. The settings are those of README."""
 import functools
 import os
 import pty
@@ -19,7 +19,7 @@ from sync_rig import (DAY_S, HOUR_S, KEY, QUICK_START, STATIC, claim, data,
                       release, renew, restrict_types, serial, stamp)
 
 assert fixture_rig
-NO_RIGHT = "direct edits are not copied"
+NO_RIGHT = "by hand are not copied"
 
 
 def insert(name, rtype, content, ttl=3600):
@@ -128,7 +128,7 @@ def test_edits_on_other_targets_are_undone_logged_and_audited(rig):
     daemon.stop()
 
     logged = re.findall(
-        rf"direct edit: (\w+)\.{FORWARD} A differs on {other.name}; "
+        rf"edit by hand: (\w+)\.{FORWARD} A differs on {other.name}; "
         f"copying from {source.name}", "\n".join(daemon.log.lines))
     assert sorted(logged) == ["mail", "printer", "printer", "stray"]
     audited = audit_lines.parse(daemon.log.lines)

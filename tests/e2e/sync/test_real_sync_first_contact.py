@@ -63,8 +63,7 @@ def test_advice_for_a_conflict_while_the_source_is_down(rig, is_lost):
     daemon.reload()
     daemon.wait_reason(production, "ddns-muxctl sync")
     assert (f"{source.name}, zone {FORWARD}: this server must be running to "
-            "resolve the conflict; if it is lost, first remove it from "
-            "targets, name another server in sync_edits_from, and reload"
+            "resolve the conflict"
             ) in " ".join(daemon.ctl("status", status=None).split())
     if is_lost:
         rig.servers.remove(source)

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""A fault affects only the names involved: a direct edit, a refused record, a
+"""A fault affects only the names involved: an edit by hand, a refused record, a
 wrong clock, an old backup or a lost marker neither stops a zone nor destroys
 data. The settings are those of README."""
 import concurrent.futures
@@ -46,7 +46,7 @@ def wait_until_updates_fail(daemon, outdated):
     daemon.wait_reason(outdated, "updates fail")
 
 
-# Direct edits
+# Edits by hand
 
 
 def test_client_cannot_take_a_name_just_added_on_the_source(rig):
@@ -405,8 +405,8 @@ def test_update_survives_the_deletion_of_its_stamp_and_the_marker(rig, start):
 
 
 @pytest.mark.parametrize("count, warning", [
-    (1, "target pdns-1: no bookkeeping record at _ddns-mux: "),
-    (2, "no bookkeeping records at _ddns-mux on any ")], ids=["one", "all"])
+    (1, "target pdns-1: no bookkeeping records; "),
+    (2, "no bookkeeping records on any ")], ids=["one", "all"])
 def test_lost_marker_is_logged_and_replaced(rig, start, count, warning):
     daemon, *targets = start("pdns", "pdns")
     daemon.update(*claim("pc", "one"))

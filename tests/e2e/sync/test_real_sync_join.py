@@ -113,7 +113,8 @@ def test_broken_server_stops_no_update(rig, kind):
             daemon.wait_log(f"target {second.name}: down")
             daemon.update(*renew("moved", "moved"))
             assert "degraded" in daemon.ctl("status", status=1)
-        daemon.wait_log(f"target {second.name} .*is primary for the zone")
+        daemon.wait_log(
+            f"target {second.name} .*(update refused|unsigned response)")
     assert "degraded" in daemon.ctl("status", status=1)
 
 
@@ -150,7 +151,7 @@ def test_zone_that_was_never_synced_needs_all_servers(rig, fault):
         daemon.links[second].cut(fault)
     rig.stack.enter_context(daemon)
     assert daemon.send(*claim("plotter", "pc")) == "SERVFAIL"
-    daemon.wait_log(f"update failed .*{message}.*disable")
+    daemon.wait_log(f"update failed .*{message}.*probe")
     daemon.wait_reason(first, message)
     daemon.command("probe", first.name, FORWARD)
     daemon.command("probe", second.name, FORWARD, status=1)

@@ -38,7 +38,7 @@ def test_missing_stamp_permission_is_named(rig, kind):
     server = rig.add(kind)
     restrict_types(server, "A", "DHCID", stamps=False)
     daemon = rig.daemon()
-    daemon.wait_problem(server, "below _ddns-mux")
+    daemon.wait_problem(server, "update policy")
     restrict_types(server, "A", "DHCID")
     daemon.update(*claim("laptop", "one"))
     rig.verify(daemon)
@@ -166,7 +166,7 @@ def test_update_too_large_for_its_stamps_is_refused_whole(rig):
     daemon, *_ = rig.start("bind", "knot")
     assert daemon.send(*(f"add h{n} 60 A 192.0.2.1"
                          for n in range(1000))) == "REFUSED"
-    daemon.wait_log("bookkeeping records exceed 65535")
+    daemon.wait_log("too large for a synced zone")
     rig.verify(daemon)
 
 

@@ -120,7 +120,7 @@ def test_updates_of_the_name_and_the_advice_of_lookup(rig, strategy, rcode):
     assert daemon.send("delete plotter") == rcode
     assert_kept(daemon, new)
     assert not daemon.log.find("=abandoned")
-    assert (f'that {new.name} had when it joined are in conflict: run '
+    assert (f'that {new.name} had when it joined are in conflict; see '
             '"ddns-muxctl status"') in daemon.command(
                 "lookup", f"plotter.{FORWARD}", status=1)
     status = " ".join(daemon.ctl("status", status=1).replace("\\", "").split())

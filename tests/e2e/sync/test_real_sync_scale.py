@@ -205,7 +205,7 @@ def test_edit_is_copied_while_the_transfers_of_two_zones_stall(rig):
     eventually(lambda: bool(stalled), True)
     rig.edit(source, "add printer 60 A 192.0.2.9")
     wait_repaired(rig, other)
-    daemon.wait_log("direct edit: printer")
+    daemon.wait_log("edit by hand: printer")
     assert not daemon.log.find("not in sync")
 
 

@@ -8,7 +8,7 @@ from servers import FORWARD
 from sync_rig import eventually, fixture_rig, serial
 
 assert fixture_rig
-WARNING = r"warning:? (?:zone \S+ )?(the zone is signed [^:]*)"
+WARNING = r"warning:? (?:zone \S+ )?(the zone is signed [^;]*)"
 
 
 def warnings(daemon, *command):

@@ -6,6 +6,7 @@ import pytest
 
 from client import TIMEOUT_S
 from daemon_util import memory_kb
+from guide import explained
 from mux import CTL, SHORT_MS
 from servers import FORWARD, HOST
 from sync_rig import (CHILD, claim, eventually, fixture_rig,
@@ -26,10 +27,16 @@ def insert(server, rtype, content):
                f" FROM domains WHERE name || '.' = '{FORWARD}'")
 
 
+def wait_diagnosis(daemon, server, text):
+    """The server's reason has the text, or leads to it in the manual."""
+    eventually(lambda: text in explained(daemon.status(server)["reason"]), True)
+    daemon.wait_problem(server, "AXFR")
+
+
 def assert_reported(rig, server, text):
-    """The server's reason has the text; updates reach it nevertheless."""
+    """The fault is diagnosed; updates reach the server nevertheless."""
     daemon = rig.daemon()
-    daemon.wait_problem(server, text)
+    wait_diagnosis(daemon, server, text)
     daemon.update(*claim("laptop", "one"))
     eventually(lambda: values(lookup(server.port, "laptop", "A")),
                ["192.0.2.100"])
@@ -42,7 +49,7 @@ def test_large_records_on_powerdns_are_diagnosed(rig):
         daemon.update(*(f"add t{n} 60 TXT {strings(760)}"
                         for n in range(at, at + 50)))
     daemon.ctl("verify")
-    daemon.wait_problem(server, "workaround-11804")
+    wait_diagnosis(daemon, server, "workaround-11804")
     assert "oversized chunk" in server.log()
 
 

@@ -13,6 +13,7 @@ import pytest
 import mux
 import wire
 from daemon_util import assert_responds, wait_for
+from guide import explained
 from names import Names
 
 UID = "54321"
@@ -194,7 +195,8 @@ def test_world_readable_secret_needs_the_setting(container, targets):
     container.names.set(a="127.0.0.1")
     container.publish(0o644, files(a))
     container.start()
-    container.log.wait(r'conf:\d+: key_file "a".*allow_world_readable_secrets')
+    assert "allow_world_readable_secrets" in explained(
+        container.log.wait(r'conf:\d+: key_file "a".*')[0])
     assert container.process.wait(mux.STOP_LIMIT) == 1
     container.publish(0o644, files(a, allow_world_readable_secrets=True))
     container.start()

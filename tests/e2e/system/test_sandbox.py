@@ -137,7 +137,7 @@ def test_seccomp_kill_is_logged(start, targets):
     worker, = daemon.workers()
     daemon.may_violate_sandbox = True
     os.kill(worker, signal.SIGSYS)
-    daemon.wait_log("killed by signal 31: sandbox violation; please report")
+    daemon.wait_log(r"killed by signal 31 \(sandbox violation\); please report")
     wait_for(lambda: daemon.workers() not in ([], [worker]), "not replaced")
     assert_responds(daemon.udp)
 

@@ -350,7 +350,7 @@ def test_one_key_cannot_exhaust_slots(start, targets):
         request = sign(message(updates=[address(name("quick"))]))
         check(client.exchange(request), request, SIGNED())
     assert sum(b"\4slow" in r.data for r in one.received) == 4
-    daemon.wait_log("warning: client .*in flight, in total or for this key")
+    daemon.wait_log("warning: client .*too many in flight")
 
 
 def test_poll_that_times_out_behind_updates_is_ignored(start, targets):

@@ -233,7 +233,7 @@ def test_truncated_nsupdate_mac_is_accepted(group, start, tmp_path):
 
 # Refusals: (server, fault, expected log pattern). All are unsigned, except
 # REFUSED for a valid key that may not update the zone.
-UNSIGNED = r"unsigned.*check key name, secret, clock and ACL"
+UNSIGNED = r"unsigned.*see the server's log"
 REFUSALS = [
     ("pdns", "name", UNSIGNED),
     ("pdns", "secret", UNSIGNED),

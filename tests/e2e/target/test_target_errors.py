@@ -72,8 +72,8 @@ def test_log_names_the_likely_cause(start, targets, code):
         request = conditional_update()
         check(client.exchange(request), request,
               SIGNED(code) if code in (FORMERR, NOTAUTH) else FAILED)
-    name = daemon.wait_log(r"target one \S+: unsigned response: (\w+); check "
-                           "key name, secret, clock and ACL")[1]
+    name = daemon.wait_log(r"target one \S+: unsigned response: (\w+); see "
+                           "the server's log")[1]
     assert getattr(wire, name, code) == code
 
 

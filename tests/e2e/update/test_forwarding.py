@@ -74,7 +74,7 @@ def test_default_requires_every_enabled_target(start, targets, stack):
     daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
         assert "one=not-sent" in send(daemon, client, code=SERVFAIL)
-        daemon.wait_log('warning: .*require_confirmation = "available"')
+        daemon.wait_log("warning: .*ddns-muxctl disable TARGET")
         daemon.ctl("disable", "two")
         assert "one=NOERROR" in send(daemon, client)
 

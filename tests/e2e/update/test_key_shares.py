@@ -102,7 +102,7 @@ def test_timeout_of_a_target_is_named(start, targets, gate):
     daemon = start([one.config(timeout_ms=1000)], control_socket=True)
     with daemon.tcp_client() as client:
         assert client.exchange(update(GOLDEN_KEY, "slow"))
-    wait_until_named(daemon, "timeout_ms")
+    wait_until_named(daemon, "no response in time")
 
 
 def test_ban_on_unsigned_queries_is_named(start, targets):
@@ -126,7 +126,7 @@ def test_limit_of_the_worker_that_owns_the_zone_is_named(start, targets, gate,
     dropped = wait_for_counters(
         daemon, lambda c: c["inflight_limit"] + c["relay_failed"] == 16)
     if dropped["relay_failed"] > 0:
-        wait_until_named(daemon, "this host, or raise max_inflight_updates")
+        wait_until_named(daemon, "check the load on this host")
     gate.open()
 
 

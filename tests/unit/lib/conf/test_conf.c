@@ -341,10 +341,10 @@ load_expecting(const char *name, const char *expected)
 #define INLINE "key = \"" KEY "\""
 #define MASKED_KEY "key = \"" MASKED "\""
 #define IN_FILE "key_file = \"k.key\""
-#define ADVICE "run chmod 640, or set allow_world_readable_secrets\n"
-#define READABLE "file contains a secret and is world-readable: " ADVICE
+#define ADVICE "run chmod 640\n"
+#define READABLE "file contains a secret and is world-readable; " ADVICE
 #define ALLOW "allow_world_readable_secrets = true;\n"
-#define WRITABLE "file is group- or world-writable: run chmod 640\n"
+#define WRITABLE "file is group- or world-writable; run chmod 640\n"
 
 static void
 checks_file_permissions(void **state)
@@ -423,7 +423,7 @@ checks_key_file_permissions(void **state)
 		conf = load_expecting(
 		    "c", rows[i].is_ok ? ""
 				       : "c:2: key_file \"k.key\": permissions "
-					 "are too open: run chmod 640\n");
+					 "are too open; run chmod 640\n");
 		assert_int_equal(conf != NULL, rows[i].is_ok);
 		conf_free(conf);
 	}
@@ -438,7 +438,7 @@ world_readable_key_file_needs_setting(void **state)
 	write_file("k.key", 0444, KEY "\n");
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	assert_null(load_expecting(
-	    "c", "c:2: key_file \"k.key\": permissions are too open: " ADVICE));
+	    "c", "c:2: key_file \"k.key\": permissions are too open; " ADVICE));
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY) ALLOW);
 	conf = load_expecting("c", "");
 	assert_non_null(conf);
@@ -778,7 +778,7 @@ diff_lists_changes(void **state)
 	assert_diff(LISTEN CLIENT(INLINE) TARGET(INLINE),
 	    LISTEN CLIENT_B TARGET_B,
 	    "key kea.: removed\nkey b.: added\n"
-	    "target a: removed\ntarget b: added: "
+	    "target a: removed\ntarget b: added; "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN SYNCED CLIENT_MORE TARGET(INLINE),
 	    LISTEN SYNCED CLIENT_MORE TARGET_B,
@@ -787,12 +787,12 @@ diff_lists_changes(void **state)
 	    LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    "target a: zones: [ \"sub.example.org.\" ] -> [ "
 	    "\"example.org.\" ]\n"
-	    "target a: new zones: "
+	    "target a: new zones; "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    LISTEN CLIENT(INLINE) TARGET(INLINE),
 	    "target a: zones: [ \"example.org.\" ] -> [ \".\" ]\n"
-	    "target a: new zones: "
+	    "target a: new zones; "
 	    "fill zones outside sync_zones with \"ddns-muxctl sync\"\n");
 	assert_diff(LISTEN CLIENT(INLINE) TARGET_ZONES("example.org"),
 	    LISTEN CLIENT(INLINE) TARGET_ZONES("sub.example.org"),

@@ -120,7 +120,7 @@ test_keys_are_compared(void **state)
 		}
 		check_row_int(row->name,
 		    signing_check(&conf, copies, read, warning), row->named);
-		check_row_octets(row->name, warning, strcspn(warning, ":"),
+		check_row_octets(row->name, warning, strcspn(warning, ";"),
 		    row->warning, strlen(row->warning));
 	}
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The decisions of a pass. test_edit.c has those about direct edits. */
+/* The decisions of a pass. test_edit.c has those about edits by hand. */
 #include "sync/rules/plan.h"
 
 #include "hex.h"

@@ -673,9 +673,9 @@ test_edit_is_logged_when_it_has_a_version(void **state)
 	set_host(A, "", "a1");
 	x.script = "G";
 	request_pass();
-	assert_int_equal(count_logged("direct edit:"), 0);
+	assert_int_equal(count_logged("edit by hand:"), 0);
 	assert_true(run_pass());
-	assert_int_equal(count_logged("direct edit:"), 1);
+	assert_int_equal(count_logged("edit by hand:"), 1);
 }
 
 static void
@@ -887,7 +887,7 @@ test_failed_source_shows_that_edits_are_not_copied(void **state)
 	x.copies[A].marker.has_edit_right = false;
 	x.script = "R";
 	request_pass();
-	assert_non_null(strstr(x.status[A].reason, "edits are not copied"));
+	assert_non_null(strstr(x.status[A].reason, "are not copied"));
 }
 
 static void
@@ -937,7 +937,7 @@ test_missing_right_is_described_once(void **state)
 	request_pass();
 	stop_b();
 	request_pass();
-	assert_int_equal(count_logged("direct edits"), 1);
+	assert_int_equal(count_logged("are not copied"), 1);
 }
 
 static void
@@ -964,7 +964,7 @@ test_right_to_edit_is_described_only_if_judged(void **state)
 	stop_b();
 	request_pass();
 	assert_non_null(strstr(x.status[A].reason, "needs all name servers"));
-	assert_null(strstr(x.status[A].reason, "direct edits"));
+	assert_null(strstr(x.status[A].reason, "are not copied"));
 }
 
 static void
