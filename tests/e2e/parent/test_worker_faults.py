@@ -241,5 +241,9 @@ def test_resumed_worker_forwards_no_expired_update(start, targets):
         request = update("expired")
         check(client.exchange(request), request, SIGNED(SERVFAIL))
     daemon.wait_log("timed out in the queue")
-    assert_responds(daemon.udp)
-    assert [r.owner for r in one.received] == ["h1"]
+    # A health check that was in flight has timed out too, so the target may be
+    # down for a moment.
+    with daemon.udp_client() as client:
+        wait_for(lambda: client.exchange(update("fresh")) and one.received,
+                 "no update is forwarded")
+    assert {r.owner for r in one.received} == {"fresh"}

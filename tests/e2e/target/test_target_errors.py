@@ -60,8 +60,11 @@ def test_invalid_responses_are_counted_by_reason(start, targets, case):
                 check(client.exchange(request), request,
                       FAILED if kind in FINAL else SIGNED())
     counted = counters(daemon, "one")
+    health_checks = counted["sent_udp"] - sum(map(len, INVALID[case].values()))
     for kind, behaviours in INVALID[case].items():
-        assert counted[kind] == len(behaviours), kind
+        # A slow health check is retransmitted, which makes its response late.
+        late_max = health_checks if kind == "unknown_id" else 0
+        assert 0 <= counted[kind] - len(behaviours) <= late_max, kind
 
 
 @pytest.mark.parametrize("code", range(1, 11))
