@@ -50,7 +50,10 @@ FINAL = {"clock_skew"}  # TSIG-verified, so it ends the request
 def test_invalid_responses_are_counted_by_reason(start, targets, case):
     """No invalid response is used as the target's result."""
     one, = targets("one")
-    daemon = start([one.config(transport="udp")], unconfirmed="servfail")
+    # The health check stays in flight, since a late response would be counted.
+    one.own_default = fake.drop
+    daemon = start([one.config(transport="udp", timeout_ms=ENDLESS_MS)],
+                   unconfirmed="servfail")
     with daemon.udp_client() as client:
         for kind, behaviours in INVALID[case].items():
             for behaviour in behaviours:
@@ -60,11 +63,8 @@ def test_invalid_responses_are_counted_by_reason(start, targets, case):
                 check(client.exchange(request), request,
                       FAILED if kind in FINAL else SIGNED())
     counted = counters(daemon, "one")
-    health_checks = counted["sent_udp"] - sum(map(len, INVALID[case].values()))
     for kind, behaviours in INVALID[case].items():
-        # A slow health check is retransmitted, which makes its response late.
-        late_max = health_checks if kind == "unknown_id" else 0
-        assert 0 <= counted[kind] - len(behaviours) <= late_max, kind
+        assert counted[kind] == len(behaviours), kind
 
 
 @pytest.mark.parametrize("code", range(1, 11))
