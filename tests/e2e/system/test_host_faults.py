@@ -289,23 +289,37 @@ class Syslog:
         os.unlink("/dev/log")
 
 
+def assert_logs_to(daemon, log):
+    os.kill(daemon.pid, signal.SIGUSR1)
+    log.wait("statistics")
+
+
 def test_logging_resumes_after_a_syslog_restart(targets, tmp_path):
     """A missing or stalled syslogd blocks no process."""
     one, = targets("one")
     dev = tmp_path / "dev"
     dev.mkdir()
+    control = str(tmp_path / "control.sock")
+
+    def count_dropped():
+        metrics = subprocess.check_output(
+            [mux.CTL, "-s", control, "stats", "--prometheus"], text=True,
+            timeout=TIMEOUT_S)
+        return int(re.search(r"\nddns_mux_log_dropped_total (\d+)", metrics)[1])
 
     def body():
         namespace.private_dev(dev)
         first = Syslog()
-        with Detached(tmp_path, one) as daemon:
-            wait_for(lambda: logs_to(daemon, first), "nothing is logged")
+        with Detached(tmp_path, one, control_socket=control) as daemon:
+            assert_logs_to(daemon, first)
+            assert count_dropped() == 0
             first.close()
-            os.kill(daemon.pid, signal.SIGUSR1)  # this output is lost
+            os.kill(daemon.pid, signal.SIGUSR1)
+            wait_for(lambda: count_dropped() > 0, "the loss is not counted")
             assert_responds(daemon.server)
             second = Syslog()
             second.wait("log messages dropped")
-            wait_for(lambda: logs_to(daemon, second), "nothing is logged")
+            assert_logs_to(daemon, second)
             for _ in range(40):  # fills the unread socket's queue
                 os.kill(daemon.pid, signal.SIGUSR1)
                 assert_responds(daemon.server)
@@ -350,15 +364,6 @@ def test_blocked_log_does_not_block_updates(targets, tmp_path, kind):
             process.kill()
     os.close(reader)
     os.close(writer)
-
-
-def logs_to(daemon, log):
-    os.kill(daemon.pid, signal.SIGUSR1)
-    log.sock.settimeout(0.2)
-    with contextlib.suppress(TimeoutError):
-        log.wait("statistics")
-        return True
-    return False
 
 
 GETRANDOM = {"x86_64": 318, "aarch64": 278}
