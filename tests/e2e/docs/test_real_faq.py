@@ -25,7 +25,9 @@ OURS, KEAS = (
 
 
 def expect(site, *messages):
+    """Waits for messages that the FAQ must explain."""
     for message in messages:
+        assert message in OURS + KEAS
         site.wait_log(message)
 
 
@@ -42,7 +44,8 @@ def test_commands_work(site):
     site.kea.run("ddns-muxctl wait --timeout 50")
     site.mark()
     assert site.lease(name="printer.example.org.") == "ADD_FAILED"
-    expect(site, "FORWARD_REPLACE_REJECTED", "not registered")
+    expect(site, "FORWARD_REPLACE_REJECTED")
+    site.wait_log("not registered")
     site.kea.run("until ddns-muxctl | grep -q printer; do :; done")
     site.follow("EVERYDAY 2")
     site.follow("FAQ 1")
@@ -81,7 +84,8 @@ def test_mistake_in_the_configuration(site, message):
     path, change, of_kea = MISTAKES[message]
     site.change(path, change)
     assert site.lease() == "ADD_FAILED"
-    expect(site, message, of_kea)
+    site.wait_log(message)
+    expect(site, of_kea)
 
 
 def test_wrong_clock(site):
@@ -118,7 +122,7 @@ def test_too_few_servers(site):
 
     site.change(MUX_CONF, setting('require_confirmation = "all";'))
     assert site.lease() == "ADD_FAILED"
-    expect(site, "update not forwarded")
+    site.wait_log("update not forwarded")
     site.restore()
     assert holds(second, one["name"]) == ["192.0.2.84"]
 
@@ -134,7 +138,7 @@ def test_server_refuses_updates(site):
     allow = "pdnsutil set-meta example.org TSIG-ALLOW-DNSUPDATE other-key"
     site.host("pdns-2").run(allow)
     assert site.lease() == "ADD_SUCCEEDED"
-    expect(site, "update refused")
+    site.wait_log("update refused")
     site.mark()
     site.host("pdns-2").run(allow + " ddns-mux-pdns-2")
     site.wait_log("zone example.org.: target pdns-2: in sync")
