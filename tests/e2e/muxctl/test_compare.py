@@ -11,6 +11,7 @@ import resource
 import socket
 import struct
 import subprocess
+import threading
 import time
 
 import pytest
@@ -224,13 +225,22 @@ def test_unreachable_target_is_reported(compare):
 
 def test_endless_transfer_times_out(compare, shim):
     """The total time is limited even if data keeps arriving."""
+    first_is_closed = threading.Event()
+
+    def omit_soa(stream):
+        stream.send([host(1)])
+        stream.wait()
+        first_is_closed.set()
+
     def drip(stream):
         stream.send([SOA_RR])
         while True:
             stream.send([host(1)])
-            shim.mono_s += 1
+            # If the clock jumped while t1 is served, t2 could appear idle.
+            if first_is_closed.is_set():
+                shim.mono_s += 1
             time.sleep(0.01)
-    done = compare(Primary(), Primary(behave=drip))(
+    done = compare(Primary(behave=omit_soa), Primary(behave=drip))(
         "compare", ZONE, status=2, env=shim.popen["env"])
     assert "t2: timeout while receiving its response" in done.stderr
 
