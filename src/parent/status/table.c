@@ -186,9 +186,9 @@ missed_text(const struct missed_updates *missed, char text[HEALTH_TEXT_MAX])
 	if (missed->count == 0)
 		return "";
 	snprintf(text, HEALTH_TEXT_MAX,
-	    "missed %" PRIu64
-	    " update%s outside sync_zones, most recently of zone %s; run "
-	    "\"ddns-muxctl sync ZONE --from TARGET\", and then reload",
+	    "missed %" PRIu64 " update%s, last in %s; run "
+	    "\"ddns-muxctl sync ZONE --from CORRECT_SERVER\" "
+	    "for each zone outside sync_zones, then reload",
 	    missed->count, missed->count == 1 ? "" : "s",
 	    name_text(&missed->zone, zone));
 	return text;
