@@ -77,6 +77,7 @@ target_new(const struct target_setup *setup)
 	/* The first arc4random call allocates, and aborts if out of memory.
 	 * Make that call at start-up rather than during an update. */
 	target_request_refill_ids(target);
+	target->tcp.next_id = target->ids[0];
 	has_hmac = conf_tsig_hmac(&target_conf->tsig, &target->hmac);
 	if (!has_hmac) {
 		log_error("target %s: libcrypto cannot provide %s; "

@@ -330,6 +330,7 @@ class Connection:
             if relay.is_server_up and self.back.fileno() != -1:
                 self.unsent[self.back] += data
                 if write := relay.record(data[2:], sent):
+                    assert data[2:4] not in self.writes, "the ID is in flight"
                     self.writes[data[2:4]] = write
         for _, _, data in self._due(self.front):
             self.unsent[self.front] += data

@@ -234,6 +234,16 @@ def test_connection_is_reused_with_unique_ids(env):
     check_all(env.client, requests)
 
 
+def test_recent_ids_are_not_reused(env):
+    """The target may still respond to a request that the daemon has cancelled.
+    So many random IDs would almost certainly collide."""
+    env.one.reset()
+    count = 1200
+    for _ in range(count):
+        env.client.exchange(update())
+    assert len({r.msg.ident for r in env.one.wait(count)}) == count
+
+
 def test_response_in_single_bytes_is_reassembled(env):
     exchange(env, SIGNED(), byte_by_byte)
 

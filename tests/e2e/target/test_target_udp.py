@@ -153,7 +153,7 @@ def test_ids_are_random(env):
 
 def test_each_target_gets_its_own_id(start, targets):
     both_targets = targets("a", "b")
-    daemon = start(both_targets)
+    daemon = start([t.config(transport="udp") for t in both_targets])
     with daemon.udp_client() as client:
         for _ in range(5):
             client.exchange(update())

@@ -478,6 +478,26 @@ test_lost_query_is_not_shared_for_ever(void **state)
 	assert_string_equal(in_flight(), "00");
 }
 
+static void
+test_ids_wrap_and_skip_those_in_use(void **state)
+{
+	const uint16_t first_id = UINT16_MAX - 1;
+	struct pending *pending;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < JOBS_MAX; i++) {
+		pending = pending_add(&target->table);
+		pending->proto = PROTO_TCP;
+		pending->req = unique_write('!');
+		/* As if all other IDs had been used since the first request. */
+		target->tcp.next_id = first_id;
+		assert_true(target_request_sign(target, pending, pending->req,
+				target->send_buf) > 0);
+		assert_int_equal(pending->forward.id, (uint16_t)(first_id + i));
+	}
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, set_up, tear_down)
 
 int
@@ -503,6 +523,7 @@ main(void)
 	    TEST(test_writes_that_do_not_fit_together_go_alone),
 	    TEST(test_lost_query_is_not_shared_for_ever),
 	    TEST(test_member_does_not_expire_after_a_late_rejection),
+	    TEST(test_ids_wrap_and_skip_those_in_use),
 	};
 
 	return cmocka_run_group_tests_name("target_group", tests, NULL, NULL);
