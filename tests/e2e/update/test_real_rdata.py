@@ -2,7 +2,9 @@
 """ddns-mux and a name server must read the same records in a message. Whatever
 a key sends, the zone changes only where that was allowed and logged."""
 import itertools
+import re
 import struct
+import subprocess
 
 import dns.rdata
 import dns.rdatatype
@@ -11,6 +13,7 @@ import pytest
 import audit_lines
 import wire
 from client import TIMEOUT_S, Tcp
+from mux import ROOT
 from servers import FORWARD, HOST, PowerDNS, random_key, wait_until
 from sync_rig import (CLIENT_KEY, KEY, KINDS, data, fixture_rig, lookup,
                       reconfigure, stamp_owner, values)
@@ -311,3 +314,22 @@ def test_listing_an_unchecked_type_trusts_the_key_with_the_zone(rig):
         exchange(daemon.tcp, CLIENT_KEY, [
             rr(OWN, IPSECKEY, rdata=sample(IPSECKEY) + HIDDEN), NEXT])
         assert (STATIC[:-1], "A", "192.0.2.66", 60) in server.rows()
+
+
+def test_check_in_news_lists_a_hidden_record(rig):
+    daemon, server = rig.start(
+        "pdns", records=f"{RECORDS}pc A 192.0.2.7\npc DHCID AAIBAAAA\n",
+        keys=[CLIENT_KEY.config(names=NAMES, types=["default", "TYPE45"])])
+    exchange(daemon.tcp, CLIENT_KEY, [
+        rr(OWN, IPSECKEY, rdata=sample(IPSECKEY) + HIDDEN), NEXT])
+    exchange(daemon.tcp, CLIENT_KEY, [wire.address(OWN)])
+    script = re.search(r"(?s) list-zone .*? records records",
+                       (ROOT / "doc/NEWS").read_text())[0]
+    listed = subprocess.check_output(
+        "pdnsutil --config-dir=." + script.replace("example.org", FORWARD),
+        shell=True, cwd=server.dir, text=True, timeout=60)
+    if "Authoritative Server 4." in server.log():
+        assert re.search(r"(?m)^www\..*192\.0\.2\.66$", listed)
+    for text in "CNAME", "192.0.2.7":
+        assert text in (server.dir / "records").read_text()
+        assert text not in listed
