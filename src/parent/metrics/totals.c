@@ -258,7 +258,7 @@ totals_log(const struct totals *sum, const struct conf *conf)
 		append_counter(&line, counters_name((enum counter)s),
 		    sum->worker.count[s]);
 	log_notice(
-	    "statistics:%s", line.len > 0 ? line.text : " all counters are 0");
+	    "statistics:%s", line.len > 0 ? line.text : " no client requests");
 	sbuf_init(&line, buf, sizeof(buf));
 	append_rcodes(&line, sum->worker.responses);
 	if (line.len > 0)

@@ -430,6 +430,14 @@ def test_final_counts_are_written_at_shutdown(stack, targets, stats):
     assert daemon.log.find(r"statistics of responses: NOERROR=5$")
 
 
+def test_idle_daemon_logs_only_its_health_checks(start, targets):
+    daemon = start(targets("one"), control_socket=True)
+    daemon.ctl("wait")
+    daemon.stop()
+    assert daemon.log.find("statistics: no client requests$")
+    assert daemon.log.find("statistics of target one: sent_")
+
+
 # The file
 
 
