@@ -290,9 +290,10 @@ run_disable(struct command_request *request)
 	error = supervisor_set_disabled(
 	    request->supervisor, target->name, is_disabled);
 	fprintf(request->out, "%s\n",
-	    is_disabled ? "disabled: no updates are forwarded" : "enabled");
+	    is_disabled ? "disabled: this target gets no updates" : "enabled");
 	if (conf_has_unsynced_zones(request->supervisor->current->conf))
-		fputs("missed updates are repaired only in sync_zones\n",
+		fputs("missed updates are not repaired, except in synced "
+		      "zones\n",
 		    request->out);
 	if (error != 0)
 		fprintf(request->out,

@@ -262,9 +262,13 @@ target_reason(const struct supervisor *supervisor, size_t target,
 
 	/* Advise the probe first, because a target that cannot be read stops
 	 * all updates of a zone without a marker. */
-	if (health->targets[target].state == TARGET_DISABLED)
-		return "disabled; when it passes \"ddns-muxctl probe\", run "
-		       "\"ddns-muxctl enable TARGET\"";
+	if (health->targets[target].state == TARGET_DISABLED) {
+		snprintf(text, HEALTH_TEXT_MAX,
+		    "disabled; when it passes \"ddns-muxctl probe\", run "
+		    "\"ddns-muxctl enable %s\"",
+		    generation->conf->targets[target].name);
+		return text;
+	}
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 

@@ -257,8 +257,8 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
     daemon, one, two = controlled()
     two.reset(fake.drop)
     assert daemon.ctl("disable", "TWO") == (
-        "disabled: no updates are forwarded\n"
-        "missed updates are repaired only in sync_zones\n"
+        "disabled: this target gets no updates\n"
+        "missed updates are not repaired, except in synced zones\n"
         "a restart will undo this; set state_dir\n")
     daemon.wait_log("target two: disabled")
     assert_responds(daemon.udp)
@@ -271,9 +271,10 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
         return [found["state"], *(t["state"] for t in found["targets"])]
     wait_for(lambda: states() == ["degraded", "up", "disabled"],
              "wrong target states")
-    daemon.ctl("status", status=1)
+    shown = " ".join(daemon.ctl("status", status=1).split())
+    advice = re.search('two: disabled; .* "ddns-muxctl (enable .*?)"', shown)[1]
     two.reset()
-    daemon.ctl("enable", "two")
+    daemon.ctl(*advice.split())
 
     def is_forwarded():
         assert_responds(daemon.udp)
