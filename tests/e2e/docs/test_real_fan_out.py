@@ -116,6 +116,26 @@ def test_init_names_a_missing_directory(stack, tmp_path):
     trial.shell(f"mkdir new; {init}")
 
 
+@needs.namespaces
+def test_keys_of_a_trial_are_removed(stack):
+    """They then neither work, nor keep the real keys from being installed."""
+    site = Site(stack)
+    deletion = re.search('After the trial, run "(.*?)"',
+                         (mux.ROOT / "README").read_text())[1]
+
+    def install_new_keys():
+        site.kea.run(f"rm -f /etc/ddns-mux/*.key; {CREATE_KEYS}")
+        site.follow("README 2")
+        site.kea.run("ddns-muxctl probe")
+    site.kea.write(MUX_CONF, CONFIGURATION)
+    install_new_keys()
+    for name in "pdns-1", "pdns-2":
+        site.host(name).run(deletion.replace("pdns-1", name))
+    probed = site.kea.shell("ddns-muxctl probe").stdout
+    assert probed.count("our key is rejected") == 4
+    install_new_keys()
+
+
 # As a service
 
 # A target is given by its name or by its address.
