@@ -134,7 +134,6 @@ class Adoption:
         with self.leases.paused() if is_writing else contextlib.nullcontext():
             self.site.do(block, merged)
         if "kill -HUP" in block.text:
-            self.site.wait_log("DCTL_CONFIG_COMPLETE")
             with self.leases.paused():
                 pass  # the updates to the previous address have ended
         self.leases.check(block.text)
@@ -366,12 +365,9 @@ def follow_blocks(site, blocks):
     for block in blocks:
         site.do(block._replace(
             text=block.text.replace("SECRET==", SECRETS["dhcp"])), merged)
-        if "kill -HUP" in block.text:
-            site.wait_log("DCTL_CONFIG_COMPLETE")
 
 
 def follow(site, *numbers):
-    site.mark()
     for number in numbers:
         follow_blocks(site, guide.section(f"ADOPTING {number}"))
 
@@ -565,8 +561,6 @@ def test_kea_gets_a_key_without_losing_a_lease(empty_site, program, number):
         is_quiet = re.search("export powerdns|pdnsutil", block.text)
         with leases.paused() if is_quiet else contextlib.nullcontext():
             site.do(guide.renamed(block, **changes), edit)
-        if "kill -HUP" in block.text:
-            site.wait_log("DCTL_CONFIG_COMPLETE")
         check(block.text)
 
     def reload():

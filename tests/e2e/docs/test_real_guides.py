@@ -424,9 +424,7 @@ def test_migration_guide_works(site):
     new, switch = guide.section("INSTALL 5.2")
     site.do(new)
     site.edit(D2_CONF, lambda old: old.replace("5320", "5454"))
-    site.mark()
     site.do(switch)
-    site.wait_log("DCTL_CONFIG_COMPLETE")
     assert site.lease() == "ADD_SUCCEEDED"
 
 

@@ -131,6 +131,7 @@ RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
           r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
 SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+)[\s\\]+(.*)")
 CHECKED_RESTART = re.compile(r"(?s)(.*) &&\s+service (\S+) restart")
+RELOAD_OF_D2 = "kill -HUP $(cat /run/kea/kea-dhcp-ddns.kea-dhcp-ddns.pid)"
 SENDER = """
 import socket, sys
 udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
@@ -148,7 +149,7 @@ class Site:
         self.network = stack.enter_context(Network())
         self.number = 100
         self.mode = CONFLICT_MODES[0]  # of Kea's DHCP server
-        self.marks, self.sender = {}, None
+        self.marks, self.sender, self.sender_lock = {}, None, threading.Lock()
         self.printed = ""  # by the commands of the guides
 
     def host(self, name, like=None):
@@ -246,10 +247,12 @@ class Site:
             self.check_output(command, self.ssh(host.run(match[1]),
                                                 *match.group(2, 3)))
         else:
-            done = host.shell(for_installed_kea(command.script))
-            self.check_output(command, done.stdout)
-            has_failed = (section, command.script) in FAILURES
-            assert (done.returncode != 0) == has_failed, done
+            with (self.reloading_d2() if RELOAD_OF_D2 in command.script
+                  else contextlib.nullcontext()):
+                done = host.shell(for_installed_kea(command.script))
+                self.check_output(command, done.stdout)
+                has_failed = (section, command.script) in FAILURES
+                assert (done.returncode != 0) == has_failed, done
             if words[:2] == ["ddns-muxctl", "init"]:
                 self.edit(MUX_CONF, functools.partial(
                     with_long_timeouts, MUX_CONF), command.host)
@@ -358,15 +361,38 @@ class Site:
         return log.wait(RESULT, LIMIT, start)[1]
 
     def send(self, kind, client, name, address):
-        if self.sender is None:
-            self.sender = subprocess.Popen(
-                self.kea.enter("/usr/bin/python3", "-I", "-c", SENDER),
-                stdin=subprocess.PIPE, text=True)
-            self.stack.callback(self.sender.wait, LIMIT)
-            self.stack.callback(self.sender.stdin.close)
         request = name_change(kind, client, name, address, mode=self.mode)
-        self.sender.stdin.write(json.dumps(request) + "\n")
-        self.sender.stdin.flush()
+        with self.sender_lock:
+            if self.sender is None:
+                self.sender = subprocess.Popen(
+                    self.kea.enter("/usr/bin/python3", "-I", "-c", SENDER),
+                    stdin=subprocess.PIPE, text=True)
+                self.stack.callback(self.stop_sender)
+            self.sender.stdin.write(json.dumps(request) + "\n")
+            self.sender.stdin.flush()
+
+    def stop_sender(self):
+        """Returns when all requests have been sent."""
+        if self.sender is not None:
+            self.sender.stdin.close()
+            self.sender.wait(LIMIT)
+            self.sender = None
+
+    @contextlib.contextmanager
+    def reloading_d2(self):
+        """Holds back new requests until D2 has reopened its socket. It does so
+        after it has logged the reload, and loses what it has not yet read."""
+        def listener():
+            """Returns the inode of the socket, if no request is unread."""
+            return re.findall(r"(?m)^UNCONN +0 .* ino:(\d+)",
+                              self.kea.run("ss -uae sport 53001"))
+        with self.sender_lock:
+            self.stop_sender()
+            wait_until(listener, LIMIT, "D2 has read all requests")
+            old = listener()
+            yield
+            wait_until(lambda: listener() not in ([], old), LIMIT,
+                       "D2 has a new socket")
 
     # Configuration changes
 
@@ -422,15 +448,9 @@ def set_up(site):
 
 
 def export_kea(site, block=guide.section("CLIENTS 1.1")[0]):
-    """Exports Kea's file again, and waits until Kea has reopened its socket.
-    A request that arrives at that moment is lost."""
-    def inodes():
-        return set(re.findall(r"ino:\d+", site.kea.run("ss -uae sport 53001")))
-    old = inodes()
+    """Exports Kea's file again, and makes D2 read it."""
     site.mark()
     site.do(block)
-    site.wait_log("DCTL_CONFIG_COMPLETE")
-    wait_until(lambda: inodes() - old, LIMIT, "Kea has a new socket")
 
 
 def change_key_of_kea(site, wait_for_update):
