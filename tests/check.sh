@@ -37,8 +37,8 @@ limited='sh tests/timeout.sh 900'
 
 # The steps run one at a time, in this order.
 core_steps='build unit demo e2e-core'
-full_steps='lint checker e2e unit-asan e2e-asan sim fail sim-long distcheck
-    package analyse'
+full_steps='lint checker e2e e2e-workers unit-asan e2e-asan sim fail sim-long
+    distcheck package analyse'
 release_steps='e2e-slow asan-clang valgrind e2e-tsan portable e2e-portable
     freebsd freebsd-link openbsd image musl standards storm faults'
 
@@ -267,6 +267,13 @@ step_e2e_core()
 step_e2e()
 {
 	step_build && pytests build-gcc tests/e2e -m "not (core or $optional)"
+}
+
+# The tests of the protocol again.  A client must not notice several workers.
+step_e2e_workers()
+{
+	step_build && DDNS_MUX_WORKERS=3 pytests build-gcc tests/e2e \
+	    -m "protocol and not one_worker and not $optional"
 }
 
 # Many of these tests load the host.
@@ -589,7 +596,7 @@ install_for()
 		lint | demo | analyse) sets="$sets $step" ;;
 		package) sets="$sets unit package" ;;
 		checker) sets="$sets python" ;;
-		e2e-core | e2e-asan | e2e-tsan | fail | storm)
+		e2e-core | e2e-workers | e2e-asan | e2e-tsan | fail | storm)
 			sets="$sets demo unit python core"
 			;;
 		e2e) sets="$sets demo unit python core e2e" ;;

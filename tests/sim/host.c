@@ -51,7 +51,7 @@ open_queue(void)
 	return (int)(2 * i);
 }
 
-/* The workers share a listener, and race for its datagrams. */
+/* Workers of successive generations can poll the same listener. */
 static void
 wake_readers(const struct queue_ends *q)
 {

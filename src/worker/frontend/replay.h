@@ -6,9 +6,9 @@
  *
  * There are two 8-way set-associative tables. The shared one identifies the
  * updates accepted by any worker. The local one adds the source and RCODE for
- * retransmissions, which the kernel delivers to the same worker. A local entry
- * goes from INFLIGHT to RESPONDED or NO_RESPONSE; a retransmission takes it
- * from NO_RESPONSE back to INFLIGHT.
+ * retransmissions, which over UDP all reach the same worker. A local entry goes
+ * from INFLIGHT to RESPONDED or NO_RESPONSE; a retransmission takes it from
+ * NO_RESPONSE back to INFLIGHT.
  *
  * A full shared set evicts an entry of the TSIG key with the most entries in
  * it, and raises that key's "watermark" to the evicted entry's time. Updates

@@ -18,7 +18,7 @@ from mux import ENDLESS_MS, NO_DEADLINE, Mux
 from wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
                   address, golden, message, sign)
 
-pytestmark = [pytest.mark.asan, pytest.mark.bsd_sandbox]
+pytestmark = [pytest.mark.asan, pytest.mark.bsd_sandbox, pytest.mark.protocol]
 PER_SOURCE, TOTAL, IN_FLIGHT = 10, 100, 16
 SLOW_ZONE = "slow.test"
 
@@ -185,6 +185,7 @@ def alive(clients):
     return responsive
 
 
+@pytest.mark.one_worker
 def test_connections_per_source_are_limited(start, targets, stack):
     """A source may use all free entries, but evicts nobody while it has
     too many unauthenticated connections."""
@@ -199,6 +200,7 @@ def test_connections_per_source_are_limited(start, targets, stack):
     assert alive([connect()])
 
 
+@pytest.mark.one_worker
 def test_connections_queue_while_all_are_busy(start, targets, stack):
     one, = targets("one")
     daemon, gate = start([one], max_tcp_clients=2), Gate()
@@ -217,6 +219,7 @@ def test_connections_queue_while_all_are_busy(start, targets, stack):
         check(client.receive(), request, SIGNED())
 
 
+@pytest.mark.one_worker
 def test_total_connections_are_limited(env):
     with contextlib.ExitStack() as stack:
         clients = alive(
@@ -314,6 +317,7 @@ def test_responses_may_be_out_of_order(env, client):
 
 
 @needs.ipv6
+@pytest.mark.one_worker
 def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     """A source that no key allows is disconnected at once. A connection that
     has sent no signed request is evicted in favour of a new one."""
@@ -338,6 +342,7 @@ def test_unauthenticated_clients_cannot_hold_slots(start, targets, stack):
     check(known.receive(), request, SIGNED())
 
 
+@pytest.mark.one_worker
 def test_servfail_is_sent_instead_of_a_drop(start, targets):
     """A replay, a full worker, and a zone without an enabled target."""
     one, = targets("one")

@@ -12,7 +12,7 @@ from wire import (ANY, BADKEY, BADSIG, BADTIME, BADTRUNC, CH, FORMERR,
                   GOLDEN_KEY, IN, NOTAUTH, NOTIMP, REFUSED, address, golden,
                   message, opt, rr, sign)
 
-pytestmark = [pytest.mark.asan, pytest.mark.portable]
+pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
 KEYS = cases.algorithm_keys()
 LATE = SIGNED(NOTAUTH, BADTIME)
 BAD = TSIG_ERROR(BADSIG)

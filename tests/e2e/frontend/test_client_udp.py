@@ -15,7 +15,7 @@ from wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP, NOTZONE,
                   OPAQUE, PTR, REFUSED, SOA, SRV, TXT, address, golden,
                   message, question, rr, sign)
 
-pytestmark = [pytest.mark.asan, pytest.mark.portable]
+pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
 H1 = "h1." + wire.ZONE
 TO_ZONE = b"\xc0\x0c"  # a pointer to the first octet after the header
 

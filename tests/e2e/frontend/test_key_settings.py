@@ -9,6 +9,7 @@ from expect import SIGNED, check
 from fake import drop
 from wire import ANY, REFUSED, SERVFAIL, ZONE, address, golden, rr, sign
 
+pytestmark = pytest.mark.protocol
 LUA, NS, TXT = 65402, 2, 16
 CERTBOT = wire.Key("certbot.example.", b"C" * 32)
 

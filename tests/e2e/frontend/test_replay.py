@@ -11,11 +11,11 @@ import wire
 from daemon_util import update, wait_for
 from expect import SIGNED, TSIG_ERROR, check
 from fake import Gate, drop, ok
-from mux import SHORT_MS
+from mux import NO_DEADLINE, SHORT_MS
 from target_util import wait_up
 from wire import NOTAUTH, golden, parse, sign
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
+pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.protocol]
 # Enough requests that several workers are likely to receive one.
 SOURCES = 24
 
@@ -61,6 +61,18 @@ def test_retransmission_gets_the_cached_response(start, targets, transport):
     assert len(one.received) == 1
 
 
+def test_every_retransmission_finds_its_response(start, targets):
+    """Only the worker that has received an update caches its response."""
+    one, = targets("one")
+    daemon = start([one], workers=4, **NO_DEADLINE)
+    with daemon.udp_client() as client:
+        for number in range(60):
+            request = update(f"h{number}")
+            first = client.exchange(request)
+            assert client.exchange(request) == first
+    assert len(one.received) == 60
+
+
 @pytest.mark.parametrize("workers", [1, 4])
 def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     """The replay is detected by whichever worker receives it."""
@@ -72,8 +84,8 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     for i in range(SOURCES):
         with daemon.udp_client(source=f"127.0.0.{i + 2}") as other:
             assert other.exchange_now(request) is None
-    with daemon.tcp_client() as other:
-        check(other.exchange_now(request), request, SIGNED(wire.SERVFAIL))
+        with daemon.tcp_client() as other:
+            check(other.exchange_now(request), request, SIGNED(wire.SERVFAIL))
     assert len(one.received) == 1
     daemon.wait_log("warning: client .*possible replay")
 

@@ -41,7 +41,7 @@ def proc_status(pid):
 
 @contextlib.contextmanager
 def suspended(pid):
-    """Stops a process. If it is a worker, the others receive all requests."""
+    """Stops a process. If it is a worker, the others get all connections."""
     os.kill(pid, signal.SIGSTOP)
     try:
         wait_for(lambda: proc_status(pid)["State"][0] == "T", "not stopped")

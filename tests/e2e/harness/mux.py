@@ -19,6 +19,7 @@ from client import TIMEOUT_S, Tcp, Udp
 ROOT = pathlib.Path(__file__).resolve().parents[3]
 BINARY = os.environ.get("DDNS_MUX", str(ROOT / "build" / "ddns-mux"))
 CTL = str(pathlib.Path(BINARY).parent / "ddns-muxctl")
+WORKERS = int(os.environ.get("DDNS_MUX_WORKERS", "1"))  # unless a test says
 LIVE = set()
 START_LIMIT = STOP_LIMIT = 2 * TIMEOUT_S
 POLL_S = 0.05
@@ -66,7 +67,7 @@ def config_text(targets, keys=(wire.GOLDEN_KEY,), **settings):
     def group(item):
         return item if isinstance(item, dict) else item.config()
     base = dict(listen_udp="127.0.0.1:0", listen_tcp="127.0.0.1:0",
-                workers=1, user="", control_socket="", state_dir="")
+                workers=WORKERS, user="", control_socket="", state_dir="")
     base.update(settings)
     base["incoming_tsig"] = [group(k) for k in keys]
     base["targets"] = [group(t) for t in targets]

@@ -17,55 +17,73 @@ from expect import SIGNED, check
 from fake import Gate, after, ok, healthy
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
 from shim import FRAME_PIPE, fixture_library, fixture_shim  # noqa: F401
-from target_util import conditional_update
-from wire import NOERROR, SERVFAIL, YXDOMAIN, address, golden, parse, rr, sign
+from wire import (ANY, NOERROR, SERVFAIL, YXDOMAIN, ZONE, address, golden,
+                  parse, rr, sign)
 
 SOURCES = 16
-OTHER_ZONE = "other.test"  # belongs to worker 1 of 2; wire.ZONE to worker 0
+ZONES = [ZONE, "other.test"]  # of worker 0 and worker 1, if there are two
 
 
-def send_updates(stack, daemon, count):
-    """Sends count updates. Returns [(client, request)]."""
-    found = [(stack.enter_context(daemon.udp_client()), conditional_update())
-             for _ in range(count)]
-    for client, request in found:
+def update_of(zone, label):
+    """Has a prerequisite, so that any RCODE is valid."""
+    owner = f"{label}.{zone}"
+    return sign(golden(zone=zone, prereqs=[rr(owner, ANY, ANY, 0)],
+                       updates=[address(owner)]))
+
+
+def send_updates(clients, label):
+    """Sends to both zones in turn. Returns [(client, request)]."""
+    sent = [(client, update_of(ZONES[n % 2], f"{label}{n}"))
+            for n, client in enumerate(clients)]
+    for client, request in sent:
         client.send(request)
-    return found
+    return sent
 
 
-def assert_other_zone_is_served(daemon):
-    request = sign(golden(zone=OTHER_ZONE,
-                          updates=[address(f"other.{OTHER_ZONE}")]))
+@pytest.mark.parametrize("zone", ZONES)
+def test_datagrams_are_forwarded_in_order(start, targets, zone):
+    one, = targets("one")
+    daemon = start([one], workers=2, **NO_DEADLINE)
+    labels = [f"n{n}" for n in range(100 * SOURCES)]
+    requests = [update_of(zone, label) for label in labels]
     with daemon.udp_client() as client:
-        assert parse(client.exchange(request)).rcode == NOERROR
+        for first in range(0, len(requests), SOURCES):
+            client.send_all(requests[first:first + SOURCES])
+            assert all(client.receive() for _ in range(SOURCES))
+    numbers = [labels.index(r.owner) for r in one.received]
+    assert len(numbers) == len(labels)
+    assert sum(a > b for a, b in zip(numbers, numbers[1:])) == 0
+
+
+def test_datagrams_wait_for_the_successor_of_worker_0(start, targets, stack):
+    daemon = start(targets("one"), workers=2, **NO_DEADLINE)
+    clients = [stack.enter_context(daemon.udp_client()) for _ in range(SOURCES)]
+    with suspended(daemon.workers()[0]):
+        sent = send_updates(clients, "queued")
+        os.kill(daemon.workers()[0], signal.SIGKILL)
+    for client, request in sent:
+        check(client.receive(), request, SIGNED())
 
 
 @pytest.mark.parametrize("number", [0, 1])
 def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
                                                  number):
-    """The killed worker's clients get no response until they retry. If it was
-    the zone's shard, the same holds for the other worker's clients. No request
-    ever gets the result of another."""
-    one, = targets("one")
+    """The updates of the killed worker's zone get no response until they are
+    retried. If it read the datagrams, that holds for all zones. No request ever
+    gets the result of another."""
     gate = Gate()
+    one, = targets("one", default=gate)
     daemon = start([one.config(timeout_ms=ENDLESS_MS)], workers=2,
                    **NO_DEADLINE)
-    with suspended(daemon.workers()[0]):
-        sent = send_updates(stack, daemon, SOURCES // 2)
-        assert_other_zone_is_served(daemon)  # so worker 1 has read them all
-        one.reset(gate)
-    gate.wait(SOURCES // 2)
-    with suspended(daemon.workers()[1]):
-        sent += send_updates(stack, daemon, SOURCES // 2)
-        gate.wait(SOURCES)
+    clients = [stack.enter_context(daemon.udp_client()) for _ in range(SOURCES)]
+    sent = send_updates(clients, "first")
+    gate.wait(SOURCES)
     previous = {r.owner for r in gate.held}
     killed = daemon.workers()[number]
     os.kill(killed, signal.SIGKILL)
     daemon.wait_log(rf"worker {number}, pid {killed}, was killed by signal 9")
     daemon.wait_log(f"worker {number}: restarting in 100 ms")
-    retries = [(client, conditional_update()) for client, _ in sent]
-    for client, request in retries:
-        client.send(request)
+    retries = send_updates(clients, "retry")
     one.wait(2 * SOURCES)
     gate.open(lambda r: r.reply(NOERROR if r.owner in previous else YXDOMAIN))
     responded = 0
@@ -76,8 +94,7 @@ def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
             responded += 1
             response = client.receive()
         check(response, request, SIGNED(YXDOMAIN))
-    assert responded < SOURCES
-    assert (responded > 0) == (number == 1)  # the zone's shard is worker 0
+    assert responded == (SOURCES // 2 if number == 1 else 0)
 
 
 def test_client_is_served_after_repeated_crashes(start, targets, shim):
@@ -224,11 +241,15 @@ def test_health_check_is_retried_after_a_worker_dies(start, targets):
     daemon.ctl("wait")
 
 
-def test_stopped_worker_leaves_other_zones_in_service(start, targets):
+@pytest.mark.parametrize("stopped, transport", [(0, "tcp"), (1, "udp")])
+def test_stopped_worker_leaves_other_zones_in_service(start, targets, stopped,
+                                                      transport):
     daemon = start(targets("one"), workers=2, **NO_DEADLINE)
-    with suspended(daemon.workers()[0]):
-        for _ in range(SOURCES):
-            assert_other_zone_is_served(daemon)
+    with suspended(daemon.workers()[stopped]):
+        for n in range(SOURCES):
+            request = update_of(ZONES[1 - stopped], f"n{n}")
+            with getattr(daemon, f"{transport}_client")() as client:
+                check(client.exchange(request), request, SIGNED())
     assert not daemon.log.find("killed")
 
 
@@ -237,13 +258,13 @@ def test_resumed_worker_forwards_no_expired_update(start, targets):
     one, = targets("one")
     daemon = start([one.config(timeout_ms=SHORT_MS)], workers=2,
                    unconfirmed="servfail")
-    with suspended(daemon.workers()[0]), daemon.udp_client() as client:
-        request = update("expired")
+    with suspended(daemon.workers()[1]), daemon.udp_client() as client:
+        request = update_of(ZONES[1], "expired")
         check(client.exchange(request), request, SIGNED(SERVFAIL))
     daemon.wait_log("timed out in the queue")
     # A health check that was in flight has timed out too, so the target may be
     # down for a moment.
     with daemon.udp_client() as client:
-        wait_for(lambda: client.exchange(update("fresh")) and one.received,
-                 "no update is forwarded")
+        wait_for(lambda: client.exchange(update_of(ZONES[1], "fresh"))
+                 and one.received, "no update is forwarded")
     assert {r.owner for r in one.received} == {"fresh"}

@@ -14,6 +14,7 @@ from target_util import update
 from wire import (GOLDEN_KEY, NOERROR, NXDOMAIN, REFUSED, SERVFAIL, SOA, TXT,
                   message, question, sign)
 
+pytestmark = pytest.mark.protocol
 NAME = "h1." + wire.ZONE
 VALID = rcode(NXDOMAIN)
 SLOTS, IN_FLIGHT = 1024, 16  # SLOT_QUERIES_MAX, QUERY_PROXY_INFLIGHT_MAX
@@ -98,6 +99,7 @@ def test_query_is_not_retransmitted(start, targets):
     assert len(queries_to(one)) == 1
 
 
+@pytest.mark.one_worker
 def test_queries_cannot_starve_updates(start, targets):
     """Updates succeed while pending queries occupy all query slots."""
     one, = targets("one")

@@ -21,6 +21,7 @@ from expect import BARE, SIGNED, check
 from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA,
                   ZONE, message, question, rr, sign)
 
+pytestmark = pytest.mark.protocol
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
@@ -186,6 +187,7 @@ def test_client_disconnect_cancels_failover(start, stack):
     assert sum(p.transfers for p in primaries) == 2
 
 
+@pytest.mark.one_worker
 def test_client_that_never_reads_times_out(start, stack):
     """Such a client occupies a transfer slot only until the timeout."""
     def endless(stream):
@@ -211,6 +213,7 @@ def test_client_that_never_reads_times_out(start, stack):
         assert time.monotonic() - started < TIMEOUT_S
 
 
+@pytest.mark.one_worker
 def test_one_target_cannot_exhaust_slots(start, stack):
     """The target trickles data after the clients have disconnected."""
     def trickle(stream):
@@ -236,6 +239,7 @@ def test_one_target_cannot_exhaust_slots(start, stack):
     daemon.wait_log("bad.test.: transfer failed .* read timeout")
 
 
+@pytest.mark.one_worker
 def test_refusal_logging_is_rate_limited(start, stack):
     one = stack.enter_context(Primary(behave=refused))
     daemon = start([one])
@@ -245,6 +249,7 @@ def test_refusal_logging_is_rate_limited(start, stack):
     assert sum("transfer failed" in line for line in daemon.log.lines) < 10
 
 
+@pytest.mark.one_worker
 def test_one_key_cannot_exhaust_slots(start, stack):
     """A key gets at most half of the transfer slots."""
     def slow(stream):

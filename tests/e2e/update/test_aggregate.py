@@ -16,7 +16,7 @@ from mux import ENDLESS_MS, NO_RATE_LIMIT, SHORT_MS, Mux
 from wire import (FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
                   REFUSED, SERVFAIL, YXDOMAIN, YXRRSET, address, message, sign)
 
-pytestmark = pytest.mark.tsan
+pytestmark = [pytest.mark.tsan, pytest.mark.protocol]
 STRATEGIES = ["all", "available", "any", 2]
 LABELS = "abc"
 

@@ -120,7 +120,7 @@ def test_limit_of_the_worker_that_owns_the_zone_is_named(start, targets, gate,
     daemon = start([one.config(timeout_ms=ENDLESS_MS)], **NO_DEADLINE,
                    workers=2, max_inflight_updates=16, control_socket=True)
     for n in range(32):
-        client = stack.enter_context(daemon.udp_client())
+        client = stack.enter_context(daemon.tcp_client())
         client.send(update(GOLDEN_KEY, f"h{n}"))
         gate.wait(min(n + 1, 16))
     dropped = wait_for_counters(

@@ -11,7 +11,7 @@ from daemon_util import wait_for_counters
 from expect import SIGNED, check
 from wire import GOLDEN_KEY, ZONE, address, message, sign
 
-pytestmark = pytest.mark.asan
+pytestmark = [pytest.mark.asan, pytest.mark.protocol]
 OTHER_KEY = wire.Key("other.", secret=bytes(range(100, 132)))
 
 
