@@ -15,7 +15,9 @@ enum svcb_key {
 	KEY_PORT,
 	KEY_IPV4HINT,
 	KEY_ECH,
-	KEY_IPV6HINT
+	KEY_IPV6HINT,
+	KEY_DOHPATH, /* RFC 9461 5 */
+	KEY_OHTTP /* RFC 9540 4 */
 };
 
 /* Allows only ordinary identifiers. Knot and PowerDNS write some others as text
@@ -41,6 +43,18 @@ is_valid_alpn(struct rd value)
 	return true;
 }
 
+/* Returns whether PowerDNS 4.7 would read part of a value as the syntax of a
+ * zone file. */
+static bool
+has_special_character(struct rd value)
+{
+	size_t len = value.end - value.pos;
+
+	return memchr(value.base + value.pos, '(', len) != NULL ||
+	       memchr(value.base + value.pos, ')', len) != NULL ||
+	       memchr(value.base + value.pos, ';', len) != NULL;
+}
+
 static bool
 is_valid_value(uint16_t key, struct rd value)
 {
@@ -53,6 +67,7 @@ is_valid_value(uint16_t key, struct rd value)
 	case KEY_ALPN:
 		return is_valid_alpn(value);
 	case KEY_NO_DEFAULT_ALPN:
+	case KEY_OHTTP:
 		return len == 0;
 	case KEY_PORT:
 		return len == sizeof(uint16_t);
@@ -60,11 +75,10 @@ is_valid_value(uint16_t key, struct rd value)
 		return len > 0 && len % IPV4_LEN == 0;
 	case KEY_IPV6HINT:
 		return len > 0 && len % IPV6_LEN == 0;
+	case KEY_DOHPATH:
+		return len > 0 && !has_special_character(value);
 	default:
-		/* PowerDNS 4.7 reads these as the syntax of a zone file. */
-		return memchr(value.base + value.pos, '(', len) == NULL &&
-		       memchr(value.base + value.pos, ')', len) == NULL &&
-		       memchr(value.base + value.pos, ';', len) == NULL;
+		return !has_special_character(value);
 	}
 }
 

@@ -246,6 +246,8 @@ def add_damaged_records(daemon):
             rdata[:at], *(wire.patch(rdata, at, bytes([octet]))
                           for octet in b'\0\n"();\\\xff'))})
     damaged += [(HTTPS, b"\0\1\0" + parameter(1, b"\1a\2h2"))]
+    damaged += [(HTTPS, b"\0\1\0" + parameter(key, value))
+                for key in range(16) for value in (b"", b"a")]
     damaged += [(wire.PTR, wire.name(f"a.{''.join(characters)}.b"))
                 for characters in itertools.product('a.()";\\', repeat=3)]
     records = [wire.address(f"{first}x.{FORWARD}") for first in '$;("@']
