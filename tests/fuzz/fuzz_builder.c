@@ -37,7 +37,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	size_t len;
 
 	if (size > FUZZ_MSG_MAX || msg_parse(data, size, &in) != MSG_OK ||
-	    !in.has_zone || update_check(data, &in, &forms) != RCODE_NOERROR)
+	    !in.has_zone ||
+	    update_check(data, &in, &forms, &(size_t){0}) != RCODE_NOERROR)
 		return 0;
 	builder_init(&b, buf, OPCODE_UPDATE, &in.zone, TYPE_SOA);
 	metadata_add_marker(&b, MSG_PREREQ, &sync_zone, &(struct marker){0});

@@ -126,7 +126,7 @@ check_update(const uint8_t *data, size_t len, const struct msg *m)
 	struct ref_rr rr;
 
 	fuzz_work_begin();
-	rcode = update_check(data, m, &forms);
+	rcode = update_check(data, m, &forms, &(size_t){0});
 	fuzz_work_end(FUZZ_WORK(len));
 	FUZZ_CHECK(rcode == RCODE_NOERROR || rcode == RCODE_FORMERR ||
 		   rcode == RCODE_NOTZONE);

@@ -185,6 +185,8 @@ enum cause_flag {
 	    "NOTIMP (unsupported query type); " \
 	    "if the client uses GSS-TSIG, configure a TSIG key instead") \
 	X(MALFORMED, "malformed", REJECTED, 0, "FORMERR (malformed message)") \
+	X(BAD_RECORD, "bad_record", REJECTED, CAUSE_LOGS_RECORD, \
+	    "FORMERR (malformed or unsafe record); check its data") \
 	X(TC_BIT_SET, "tc_bit_set", REJECTED, 0, \
 	    "FORMERR (update truncated by the client); use a shorter host " \
 	    "name") \
@@ -245,7 +247,8 @@ enum cause_flag {
 	X(SOA_PREREQUISITE, "soa_prerequisite", REJECTED, 0, \
 	    "REFUSED (value-dependent SOA prerequisite, but each name server " \
 	    "has its own serial)") \
-	X(OUT_OF_ZONE, "out_of_zone", REJECTED, CAUSE_LOGS_ZONE, \
+	X(OUT_OF_ZONE, "out_of_zone", REJECTED, \
+	    CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "NOTZONE (name outside the zone)")
 
 /* An index into stats.count, generated from STATS_LIST. */

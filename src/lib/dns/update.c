@@ -56,8 +56,8 @@ check_record(const struct rr *rr, const struct name *zone, bool is_prereq)
 }
 
 enum rcode
-update_check(
-    const uint8_t *wire, const struct msg *msg, struct update_forms *forms)
+update_check(const uint8_t *wire, const struct msg *msg,
+    struct update_forms *forms, size_t *invalid_at)
 {
 	unsigned steps = (unsigned)msg->additional_start * NAME_STEPS_PER_OCTET;
 	enum rcode rcode;
@@ -71,6 +71,7 @@ update_check(
 	while (!rd_at_end(&reader)) {
 		bool is_prereq = reader.pos < msg->update_start;
 
+		*invalid_at = reader.pos;
 		rr_read(&reader, &rr);
 		if (!rd_ok(&reader))
 			return RCODE_FORMERR;

@@ -37,10 +37,11 @@ struct update_forms {
 
 /*
  * Validates a parsed UPDATE with one zone of class IN (RFC 2136 3.2, 3.4.1).
- * Returns FORMERR, NOTZONE, or NOERROR with *forms set.
+ * Returns NOERROR with *forms set, or else FORMERR or NOTZONE with *invalid_at
+ * set to the offset of the first invalid record.
  */
-enum rcode update_check(
-    const uint8_t *wire, const struct msg *msg, struct update_forms *forms);
+enum rcode update_check(const uint8_t *wire, const struct msg *msg,
+    struct update_forms *forms, size_t *invalid_at);
 /* Returns whether a prerequisite or an update record has RDATA. The others only
  * identify an RRset or a name (RFC 2136 2.4, 2.5). */
 bool update_has_value(const struct rr *rr, bool is_prereq);

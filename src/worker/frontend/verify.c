@@ -121,11 +121,11 @@ check_update(const struct verifier *verifier, struct request *req)
 		return reject(STAT_ZONE_DENIED, RCODE_REFUSED);
 	if (name_has_nul(&msg->zone))
 		return reject(STAT_NUL_IN_NAME, RCODE_REFUSED);
-	rcode = update_check(req->data, msg, &req->forms);
+	rcode = update_check(req->data, msg, &req->forms, &req->denied);
 	if (rcode == RCODE_NOTZONE)
 		return reject(STAT_OUT_OF_ZONE, rcode);
 	if (rcode != RCODE_NOERROR)
-		return reject(STAT_MALFORMED, rcode);
+		return reject(STAT_BAD_RECORD, rcode);
 	/* Each target has its own serial: only some would apply the update. */
 	if ((req->forms.prereqs & PREREQ_SOA_EQUALS) != 0 &&
 	    targets_count(req->targets) > 1)
@@ -265,7 +265,8 @@ verify_relayed(const struct conf *conf, struct request *req)
 {
 	if (msg_parse(req->data, req->len, &req->msg) != MSG_OK ||
 	    req->msg.counts[MSG_ZONE] != 1 ||
-	    update_check(req->data, &req->msg, &req->forms) != RCODE_NOERROR)
+	    update_check(req->data, &req->msg, &req->forms, &req->denied) !=
+		RCODE_NOERROR)
 		return false;
 	req->targets = conf_zone_targets(conf, &req->msg.zone);
 	return !targets_is_empty(req->targets);

@@ -210,7 +210,8 @@ def test_mac_verification_agrees_with_other_libraries(corpus):
             continue
         seen[result.cause] += 1
     assert seen.keys() > {ACCEPTED, "bad_sig", "bad_time", "bad_trunc",
-                          "malformed", "unknown_zone", "out_of_zone"}, seen
+                          "malformed", "bad_record", "unknown_zone",
+                          "out_of_zone"}, seen
 
 
 def same_records(copy, data):

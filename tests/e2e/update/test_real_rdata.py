@@ -21,6 +21,7 @@ from wire import A, ANY, CH, FORMERR, IN, NOERROR, NONE, REFUSED, TXT, rr
 
 assert fixture_rig
 MX, LOC, IPSECKEY, SVCB, HTTPS, L32 = 15, 29, 45, 64, 65, 105
+DOHPATH = 7  # an SvcParamKey
 ALIAS, LUA = 65401, 65402  # of PowerDNS
 # The ranges in which IANA or one of the servers has assigned types.
 TYPES = (*range(70), *range(99, 111), 128, *range(249, 266), 32768, 32769,
@@ -280,6 +281,19 @@ def test_no_rdata_keeps_knot_from_loading_its_zone_file(rig):
     with server.stopped():
         assert "HTTPS" in (server.dir / f"{FORWARD}zone").read_text()
     assert values(lookup(server.port, "www", "A")) == ["192.0.2.80"]
+
+
+@pytest.mark.parametrize("record, rcode, logged", [
+    (rr(OWN, HTTPS, rdata=b"\0\1\0" + parameter(DOHPATH, b"")), FORMERR,
+     f"name={OWN} type=HTTPS: FORMERR .malformed or unsafe record"),
+    (wire.address("x.test."), wire.NOTZONE, "name=x.test. type=A: NOTZONE")],
+    ids=["empty dohpath", "other zone"])
+def test_log_names_the_invalid_record(rig, record, rcode, logged):
+    daemon, _ = rig.start("knot", keys=[CLIENT_KEY.config(names=NAMES)])
+    with rig.unchanged():
+        assert exchange(daemon.tcp, CLIENT_KEY,
+                        [NEXT, NEXT, record, NEXT]) == rcode
+    daemon.wait_log(logged)
 
 
 def test_hidden_record_is_rejected(rig):

@@ -58,7 +58,7 @@ check(const char *row, const uint8_t *wire, size_t len,
 	struct msg m;
 
 	check_row_int(row, msg_parse(copy, len, &m), MSG_OK);
-	rcode = update_check(copy, &m, forms);
+	rcode = update_check(copy, &m, forms, &(size_t){0});
 	free(copy);
 	return rcode;
 }
@@ -598,7 +598,8 @@ test_change_after_parsing_is_formerr(void **state)
 		    counts[i], H1 "000c 0001 00000000 0002 c00c", "", wire);
 		assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 		wire[len - 3] = 3; /* RDLENGTH */
-		assert_int_equal(update_check(wire, &m, &forms), RCODE_FORMERR);
+		assert_int_equal(update_check(wire, &m, &forms, &(size_t){0}),
+		    RCODE_FORMERR);
 	}
 }
 

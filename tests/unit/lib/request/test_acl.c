@@ -356,7 +356,8 @@ check_updates(const struct conf_client *client,
 		build_request(&req, wire, out.len);
 		req.client = client;
 		check_row_int(row->name,
-		    update_check(wire, &req.msg, &req.forms), RCODE_NOERROR);
+		    update_check(wire, &req.msg, &req.forms, &(size_t){0}),
+		    RCODE_NOERROR);
 		check_row_int(row->name, acl_check(&conf, &req), row->cause);
 	}
 }

@@ -115,8 +115,8 @@ test_updates_are_classified(void **state)
 		size_t len = hex_octets(messages[i].msg, wire, sizeof(wire));
 
 		check_row_int(row, msg_parse(wire, len, &m), MSG_OK);
-		check_row_int(
-		    row, update_check(wire, &m, &forms), RCODE_NOERROR);
+		check_row_int(row, update_check(wire, &m, &forms, &(size_t){0}),
+		    RCODE_NOERROR);
 		check_row_int(row, route_classify(&forms), messages[i].kind);
 	}
 }
@@ -133,7 +133,7 @@ is_listed(const struct update_forms *forms)
 		size_t len = hex_octets(messages[i].msg, wire, sizeof(wire));
 
 		assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
-		(void)update_check(wire, &m, &s);
+		(void)update_check(wire, &m, &s, &(size_t){0});
 		if (s.prereqs == forms->prereqs)
 			return true;
 	}

@@ -39,7 +39,8 @@ test_messages_are_well_formed(void **state)
 		    messages[i].name, p.req.msg.additional_start, len);
 		check_row(messages[i].name, p.req.forms.prereqs != 0);
 	}
-	check_row_int("valid update", update_check(p.data, &p.req.msg, &forms),
+	check_row_int("valid update",
+	    update_check(p.data, &p.req.msg, &forms, &(size_t){0}),
 	    RCODE_NOERROR);
 	check_row_int("prerequisites", forms.prereqs, PREREQ_NAME_IN_USE);
 	check_row_int("updates", forms.updates, 0);

@@ -114,7 +114,7 @@ static const struct row structure_rows[] = {
     ROW("meta-type: TSIG", ONE_UPDATE("00fa0001 00000000 0000"),
 	PLAIN(MALFORMED, FORMERR, ECHO_ZONE)),
     ROW("meta-type: OPT", ONE_UPDATE("00290001 00000000 0000"),
-	SIGNED(MALFORMED, FORMERR, ECHO_ZONE)),
+	SIGNED(BAD_RECORD, FORMERR, ECHO_ZONE)),
     ROW("empty update", ZONE_ONLY("2800", ZONE), ACCEPT),
 };
 
@@ -122,11 +122,11 @@ static const struct row structure_rows[] = {
 
 static const struct row update_rows[] = {
     ROW("prerequisite TTL: ANY", ONE_PREREQ("000100ff 00000005 0000"),
-	SIGNED(MALFORMED, FORMERR, ECHO_ZONE)),
+	SIGNED(BAD_RECORD, FORMERR, ECHO_ZONE)),
     ROW("prerequisite TTL: valid", ONE_PREREQ("00010001 00000000" A_RDATA),
 	ACCEPT),
     ROW("update class", ONE_UPDATE("00010003 0000003c" A_RDATA),
-	SIGNED(MALFORMED, FORMERR, ECHO_ZONE)),
+	SIGNED(BAD_RECORD, FORMERR, ECHO_ZONE)),
     ROW("deletion TTL: valid", ONE_UPDATE("000100fe 00000000" A_RDATA), ACCEPT),
     ROW("deletion RDATA: valid", ONE_UPDATE("000100ff 00000000 0000"), ACCEPT),
     ROW("zone boundary: prerequisite",
@@ -152,7 +152,7 @@ static const struct row update_rows[] = {
 	"00010001 0000003c" A_RDATA,
 	ACCEPT),
     ROW("bad RDATA: PTR", ONE_UPDATE("000c0001 0000003c 0002ffff"),
-	SIGNED(MALFORMED, FORMERR, ECHO_ZONE)),
+	SIGNED(BAD_RECORD, FORMERR, ECHO_ZONE)),
     ROW("compressed RDATA: PTR", ONE_UPDATE("000c0001 0000003c 0002c00c"),
 	ACCEPT),
     ROW("additional data", ADDITIONAL(1) OWNER "00010001 0000003c" A_RDATA,

@@ -135,7 +135,8 @@ work_of(const struct kind *k, size_t max)
 	/* Parsing precedes TSIG verification, so it has a tighter bound. */
 	check_row(k->name, work - began <= PER_OCTET_UNVERIFIED * o.len);
 	if (is_accepted)
-		is_accepted = update_check(wire, &m, &forms) == RCODE_NOERROR;
+		is_accepted = update_check(wire, &m, &forms, &(size_t){0}) ==
+			      RCODE_NOERROR;
 	print_message("%s, %zu octets: %llu\n", k->name, o.len,
 	    (unsigned long long)(work - began));
 	check_row_int(k->name, is_accepted, k->is_accepted);
