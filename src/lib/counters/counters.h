@@ -105,6 +105,9 @@ enum cause_flag {
 	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, 0, \
 	    "update failed (too few name servers have confirmed it); " \
 	    "run \"ddns-muxctl probe\"") \
+	X(ZONE_FAILING, "zone_failing", UPDATE_ERRORS, CAUSE_LOGS_ZONE, \
+	    "SERVFAIL (this zone keeps failing while others work); run " \
+	    "\"ddns-muxctl probe\"") \
 	X(TARGET_SLOW, "target_slow", UPDATE_ERRORS, 0, \
 	    "update failed (no response in time); check the latency of the " \
 	    "name servers") \

@@ -2,15 +2,22 @@
 #include "parent/supervisor/availability.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "lib/base/log.h"
 #include "lib/request/route.h"
+
+#define REPORT_INTERVAL_US 500000
+#define REPORT_AFTER_ERROR_US 30000000 /* how long a key's reports go on */
 
 struct assessment {
 	const struct generation *generation;
 	void (*visit)(void *arg, const struct blocked_zone *blocked);
 	void *arg;
 	size_t nworking, nblocked;
+	const struct name *working; /* the last working zone, or NULL */
+	target_set able; /* to confirm an update of some working zone */
+	bool has_plain; /* some working zone is not synced */
 };
 
 /* Returns the targets whose copies of a zone take updates. */
@@ -94,6 +101,9 @@ judge_pair(struct assessment *assessment, size_t key, const struct child *owner,
 	if (found.has_worker &&
 	    route_can_confirm(conf, &conf->clients[key], enabled, able)) {
 		assessment->nworking++;
+		assessment->working = &zone->name;
+		assessment->able |= able;
+		assessment->has_plain |= !zone->is_synced;
 		return;
 	}
 	assessment->nblocked++;
@@ -174,6 +184,59 @@ availability_list_blocked(const struct generation *generation,
 
 	for (key = 0; key < generation->conf->nclients; key++)
 		(void)judge_key(&assessment, key);
+}
+
+/* Returns the latest error of a key in any worker. */
+static struct key_error
+find_last_error(const struct generation *generation, size_t key)
+{
+	struct key_error last = {.cause = STAT_NO_CAUSE};
+	size_t i;
+
+	for (i = 0; i < generation->conf->workers; i++) {
+		const struct totals *totals = generation->children[i].totals;
+
+		if (totals->keys[key].error.at_us > last.at_us)
+			last = totals->keys[key].error;
+	}
+	return last;
+}
+
+static void
+report_key(const struct generation *generation, size_t key, uint64_t now_us)
+{
+	int fd = generation->children[WORKER_UDP_INDEX].msg_fd;
+	struct key_error error = find_last_error(generation, key);
+	struct assessment assessment = {.generation = generation};
+	struct worker_msg msg;
+
+	if (fd == -1 || error.cause == STAT_NO_CAUSE ||
+	    now_us >= error.at_us + REPORT_AFTER_ERROR_US)
+		return;
+	/* A stalled audit log stops all zones, whatever their checks show. */
+	if (error.cause != STAT_AUDIT_BACKLOG)
+		(void)judge_zones(&assessment, key, false, TARGETS_ALL);
+	memset(&msg, 0, sizeof(msg));
+	msg.type = WORKER_MSG_WORKING_ZONES;
+	msg.working_zones.key = (uint32_t)key;
+	msg.working_zones.nworking = (uint32_t)assessment.nworking;
+	msg.working_zones.targets = assessment.able;
+	msg.working_zones.has_plain = assessment.has_plain;
+	if (assessment.working != NULL)
+		msg.working_zones.checksum = name_checksum(assessment.working);
+	(void)worker_msg_write(fd, &msg);
+}
+
+void
+availability_report(struct generation *generation, uint64_t now_us)
+{
+	size_t key;
+
+	if (now_us < generation->next_report_us)
+		return;
+	generation->next_report_us = now_us + REPORT_INTERVAL_US;
+	for (key = 0; key < generation->conf->nclients; key++)
+		report_key(generation, key, now_us);
 }
 
 bool

@@ -47,6 +47,13 @@ struct availability *availability_assess(const struct generation *generation);
  * order of the keys. blocked is valid only during that call. */
 void availability_list_blocked(const struct generation *generation,
     void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg);
+/*
+ * Reports the working zones of each key that has had a recent error to the
+ * worker that reads UDP (worker/frontend/silence.h). Call it after the workers'
+ * frames, which come every second. Reports are sent at most twice a second, and
+ * are dropped if the pipe is full. now_us is from mono_us().
+ */
+void availability_report(struct generation *generation, uint64_t now_us);
 /* Returns whether some zone is blocked, and no key can update any zone. */
 bool availability_is_down(const struct availability *availability);
 /* Appends to text why a zone is blocked, as in "ns1 is down, and there is no

@@ -54,6 +54,7 @@ struct generation {
 	uint64_t serving_since_s; /* Unix time when it began to serve */
 	uint64_t until_us; /* deadline for leaving the current state */
 	uint64_t due_us; /* expected time of the next tick */
+	uint64_t next_report_us; /* see availability_report() */
 };
 
 TAILQ_HEAD(generation_list, generation);

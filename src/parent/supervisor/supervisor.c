@@ -16,6 +16,7 @@
 #include "lib/os/disabled.h"
 #include "lib/os/sandbox.h"
 #include "lib/os/sd_notify.h"
+#include "parent/supervisor/availability.h"
 #include "parent/supervisor/parent_stats.h"
 
 static void
@@ -242,9 +243,10 @@ supervisor_advance(struct supervisor *supervisor, bool must_read_zones)
 		replace_current(supervisor, generation);
 	if (can_serve(supervisor))
 		serve(supervisor);
-	if (supervisor->current != NULL)
-		health_tick(
-		    &supervisor->health, supervisor->current, must_read_zones);
+	if (supervisor->current == NULL)
+		return;
+	health_tick(&supervisor->health, supervisor->current, must_read_zones);
+	availability_report(supervisor->current, mono_us());
 }
 
 /* Worker exits */

@@ -20,6 +20,9 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 	const struct replay_entry *first;
 	enum counter cause;
 
+	req->is_zone_failing =
+	    !req->is_tcp && silence_has_ended(&frontend->silences[key],
+				&req->msg.zone, frontend->now_us);
 	/* Check these before replay_check() records the update, so that the
 	 * client can retry it. */
 	if (is_closed ||

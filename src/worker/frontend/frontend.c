@@ -49,7 +49,10 @@ frontend_init(struct frontend *frontend, const struct conf *conf,
 	/* Untouched pages use no memory, and this table fills slowly. */
 	entries = calloc(replay_sets * REPLAY_WAYS, sizeof(*entries));
 	replay_init(&frontend->replay, replay_sets, entries, shared);
+	frontend->silences =
+	    calloc(conf->nclients, sizeof(*frontend->silences));
 	return frontend->tcp != NULL && entries != NULL &&
+	       frontend->silences != NULL &&
 	       slot_init(&frontend->slots, conf) && create_hmacs(frontend);
 }
 
@@ -63,6 +66,7 @@ frontend_free(struct frontend *frontend)
 		hmac_free(frontend->hmacs[i]);
 	free(frontend->hmacs);
 	free(frontend->replay.local);
+	free(frontend->silences);
 	client_tcp_free(frontend->tcp);
 	slot_free(&frontend->slots);
 }

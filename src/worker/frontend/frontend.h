@@ -11,6 +11,7 @@
 #include "worker/frontend/client_tcp.h"
 #include "worker/frontend/rate_limit.h"
 #include "worker/frontend/replay.h"
+#include "worker/frontend/silence.h"
 #include "worker/frontend/slot.h"
 #include "worker/frontend/verify.h"
 #include "worker/frontend/worker_stats.h"
@@ -26,6 +27,7 @@ struct frontend {
 	struct hmac **hmacs; /* by index into conf->clients */
 	struct verifier verifier;
 	struct replay replay;
+	struct silence *silences; /* by index into conf->clients */
 	struct rate_limit rate_limit; /* limits unsigned UDP responses */
 	char id_prefix[32]; /* precedes logged update IDs; the worker sets it */
 	uint64_t last_id; /* ID of the last accepted update */

@@ -212,6 +212,7 @@ relay_forward_update(
 	    .deadline_us = deadline_us,
 	    .client = slot->origin.from,
 	    .is_tcp = slot->req.is_tcp,
+	    .is_zone_failing = slot->req.is_zone_failing,
 	    .key = slot->key};
 
 	if (relay_send(relay, shard, &msg, slot->req.data)) {
@@ -229,7 +230,7 @@ relay_forward_update(
 
 static bool
 queue_result(struct relay *relay, const struct relay_origin *origin,
-    enum rcode rcode, bool is_coalesced)
+    enum rcode rcode, bool is_coalesced, enum silence_fault fault)
 {
 	struct relay_msg result = {.kind = RELAY_RESULT,
 	    .from = origin->worker,
@@ -237,7 +238,8 @@ queue_result(struct relay *relay, const struct relay_origin *origin,
 	    .slot = origin->slot,
 	    .id = origin->id,
 	    .rcode = rcode,
-	    .is_coalesced = is_coalesced};
+	    .is_coalesced = is_coalesced,
+	    .fault = fault};
 
 	return relay_send(relay, result.from, &result, NULL);
 }
@@ -256,13 +258,15 @@ accept_relayed(
 
 	if (msg->key >= frontend->conf->nclients) {
 		frontend->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false);
+		(void)queue_result(
+		    relay, &origin, RCODE_SERVFAIL, false, SILENCE_FAULT_OTHER);
 		return;
 	}
 	slot->origin = (struct request_origin){
 	    .from = msg->client, .is_relayed = true, .relay = origin};
 	slot_store(slot, wire, msg->len);
 	slot->req.is_tcp = msg->is_tcp;
+	slot->req.is_zone_failing = msg->is_zone_failing;
 	slot->req.client = &frontend->conf->clients[msg->key];
 	if (!verify_relayed(frontend->conf, &slot->req))
 		return;
@@ -271,7 +275,8 @@ accept_relayed(
 
 		worker_stats_count_accepted(&frontend->stats, slot);
 		worker_stats_count_problem(&frontend->stats, slot, &problem);
-		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false);
+		(void)queue_result(
+		    relay, &origin, RCODE_SERVFAIL, false, SILENCE_FAULT_OTHER);
 		return;
 	}
 	slot->req.id = ++frontend->last_id;
@@ -304,9 +309,11 @@ relay_process(struct relay *relay, bool is_readable)
 			 * for this worker's predecessor. */
 			if (msg.start_us == relay->start_us &&
 			    slot->req.id == msg.id &&
-			    slot->state == SLOT_RELAYED)
+			    slot->state == SLOT_RELAYED) {
+				slot->fault = msg.fault;
 				finish_relayed(
 				    relay, slot, msg.rcode, msg.is_coalesced);
+			}
 		}
 	}
 	relay_expire(relay, frontend->now_us);
@@ -327,7 +334,7 @@ void
 relay_send_result(struct relay *relay, struct slot *slot)
 {
 	if (!queue_result(relay, &slot->origin.relay, slot->update.rcode,
-		slot->update.is_coalesced))
+		slot->update.is_coalesced, slot->fault))
 		worker_stats_count(&relay->frontend->stats, STAT_RELAY_FAILED,
 		    &slot->origin.from, &slot->req);
 }

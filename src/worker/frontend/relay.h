@@ -46,11 +46,12 @@ struct relay_msg {
 	/* RELAY_UPDATE; the payload is the DNS message */
 	uint64_t deadline_us;
 	struct addr client;
-	bool is_tcp;
+	bool is_tcp, is_zone_failing; /* see struct request */
 	uint32_t key; /* index of conf->clients */
 	/* RELAY_RESULT */
 	enum rcode rcode;
 	bool is_coalesced; /* see struct update */
+	enum silence_fault fault;
 };
 
 /* Creates a socket pair per worker. Logs and returns false on failure. */

@@ -1,6 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/frontend/respond.h"
 
+/* Exceeds the time from an update's deadline to its client's retry. */
+#define RETRY_WAIT_US 6000000
+
 bool
 respond_allow_unsigned(struct frontend *frontend, const struct slot *slot)
 {
@@ -49,6 +52,37 @@ respond_drop(
 	respond_finish(frontend, slot, cause, NULL, 0);
 }
 
+/* Tracks whether the zone of a UDP update is failing. A failed prerequisite
+ * shows nothing, since even a server that cannot write reports it. */
+static void
+note_result(
+    struct frontend *frontend, const struct slot *slot, enum rcode rcode)
+{
+	const struct conf *conf = frontend->conf;
+	const struct request *req = &slot->req;
+	struct silence *silence =
+	    &frontend->silences[req->client - conf->clients];
+	struct silence_update update = {.zone = name_checksum(&req->msg.zone),
+	    .targets = req->targets,
+	    .is_creation = route_classify(&req->forms) == KIND_ADD,
+	    .fault = slot->fault};
+	uint64_t attempt_us;
+
+	if (req->is_tcp)
+		return;
+	if (rcode == RCODE_NOERROR)
+		silence_note_success(silence, &update, frontend->now_us);
+	if (rcode != RCODE_SERVFAIL)
+		return;
+	attempt_us = conf->client_deadline_ms * UINT64_C(1000) +
+		     conf_max_timeout_us(conf);
+	silence_note_failure(silence, &update, frontend->now_us,
+	    frontend->now_us + RETRY_WAIT_US + attempt_us);
+	if (req->is_zone_failing)
+		worker_stats_count(&frontend->stats, STAT_ZONE_FAILING,
+		    &slot->origin.from, req);
+}
+
 void
 respond_fail(
     struct frontend *frontend, const struct slot *slot, enum counter cause)
@@ -57,9 +91,15 @@ respond_fail(
 	    .sign =
 		slot->req.has_tsig ? RESPONSE_SIGNED : RESPONSE_WITHOUT_TSIG,
 	    .has_zone = true};
+	bool is_silent = !slot->req.is_tcp;
 
-	respond_finish(frontend, slot, cause,
-	    slot->req.is_tcp ? &response : NULL, frontend->now_s);
+	/* The other causes are no fault of the zone. */
+	if (cause == STAT_TARGETS_DISABLED) {
+		note_result(frontend, slot, RCODE_SERVFAIL);
+		is_silent = is_silent && !slot->req.is_zone_failing;
+	}
+	respond_finish(frontend, slot, cause, is_silent ? NULL : &response,
+	    frontend->now_s);
 }
 
 void
@@ -69,6 +109,7 @@ respond_to_update(struct frontend *frontend, struct slot *slot,
 	struct response response = {
 	    .rcode = rcode, .sign = RESPONSE_SIGNED, .has_zone = true};
 
+	note_result(frontend, slot, rcode);
 	if (rcode == RCODE_SERVFAIL &&
 	    fanout_is_failure_silent(frontend->conf, &slot->req)) {
 		respond_drop(frontend, slot, STAT_NO_CAUSE);

@@ -21,8 +21,11 @@ void respond_finish(struct frontend *frontend, const struct slot *slot,
  * STAT_NO_CAUSE for an accepted update. */
 void respond_drop(
     struct frontend *frontend, const struct slot *slot, enum counter cause);
-/* Fails a request that has passed verify_message(), and counts cause. A UDP
- * client gets no response and will retry; a TCP client gets SERVFAIL. */
+/*
+ * Fails a request that has passed verify_message(), and counts cause. A TCP
+ * client gets SERVFAIL. A UDP client gets no response and will retry, unless
+ * its zone's targets stay disabled while other zones work (silence.h).
+ */
 void respond_fail(
     struct frontend *frontend, const struct slot *slot, enum counter cause);
 /*

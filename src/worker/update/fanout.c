@@ -23,7 +23,8 @@ fanout_is_failure_silent(const struct conf *conf, const struct request *req)
 	if (unconfirmed == UNCONFIRMED_DEFAULT)
 		unconfirmed = conf->unconfirmed;
 	/* Silence makes a UDP client retry. A TCP client would only wait. */
-	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp;
+	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp &&
+	       !req->is_zone_failing;
 }
 
 void

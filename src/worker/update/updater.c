@@ -428,9 +428,12 @@ end_coalescing(struct updater *updater, struct update *update)
 {
 	/*
 	 * Any result but SERVFAIL is final. A second attempt could turn NOERROR
-	 * into YXDOMAIN, because the original has created the name.
+	 * into YXDOMAIN, because the original has created the name. In a
+	 * failing zone SERVFAIL is final too, or the result of each slow
+	 * attempt would come after Kea has stopped listening for it.
 	 */
-	if (update->original_rcode != RCODE_SERVFAIL) {
+	if (update->original_rcode != RCODE_SERVFAIL ||
+	    update->req->is_zone_failing) {
 		update->is_coalesced = true;
 		decide(updater, update, update->original_rcode);
 		return;
