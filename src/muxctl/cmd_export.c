@@ -122,19 +122,6 @@ find_zones(struct export_job *job, const struct setup_zones *chosen)
 	return add_zones(job, chosen->names, chosen->count);
 }
 
-static bool
-has_same_targets(const struct conf *conf, const struct setup_zones *zones)
-{
-	size_t i;
-
-	for (i = 1; i < zones->count; i++) {
-		if (conf_zone_targets(conf, &zones->names[i]) !=
-		    conf_zone_targets(conf, &zones->names[0]))
-			return false;
-	}
-	return true;
-}
-
 /* Addresses */
 
 /* Finds the address from which this host sends to remote. Sends nothing. */
@@ -399,7 +386,6 @@ cmd_export_run(const struct conf *conf, const char *name, const char *subject,
 	is_ok = program->is_client ? select_client(&job, subject)
 				   : select_target(&job, program, subject);
 	is_ok = is_ok && find_zones(&job, chosen);
-	job.data.has_same_targets = has_same_targets(conf, &job.data.zones);
 	is_ok = is_ok && print_with_secret(program, job.data);
 	free(job.data.zones.names);
 	return is_ok ? 0 : EXIT_CTL_ERROR;

@@ -11,10 +11,12 @@
 #define ZONE_TEXT_MAX (4 * SETUP_TEXT_NAME_MAX + 1300)
 #define KEA_ATTEMPTS 3 /* for each entry of dns-servers */
 #define KEA_OUTAGE_MS 60000 /* how long Kea should retry an update */
-/* A response comes after the deadline if no name server has confirmed the
- * update by then. Knot can delay an update by a second, and a synced update
- * needs several round trips besides. */
-#define KEA_MARGIN_MS 1600
+/*
+ * Kea's timeout exceeds client_deadline_ms by this much. Kea tries only one
+ * entry for the second update of a removal. Those attempts must outlast the
+ * 10.4 s for which an update can run by default.
+ */
+#define KEA_MARGIN_MS 3600
 
 size_t
 export_format_size(const struct export_data *data)
@@ -199,12 +201,8 @@ is_reverse(const struct name *zone)
 #define KEA_REPEATED \
 	"Kea tries each entry of dns-servers three times. Repeating the " \
 	"entry lets updates survive an outage of about a minute."
-#define KEA_NOT_REPEATED \
-	"The entry in dns-servers is not repeated, because an outage of one " \
-	"zone's name servers would then delay the other zones."
 
-/* Appends the entries of dns-servers. Kea retries only 32 leases at a time, so
- * it must give up early if one zone can be down while others work. */
+/* Appends as many entries of dns-servers as cover KEA_OUTAGE_MS. */
 static void
 add_kea_servers(struct sbuf *out, const struct export_data *data)
 {
@@ -218,7 +216,7 @@ add_kea_servers(struct sbuf *out, const struct export_data *data)
 		    (unsigned)addr_port(&data->addrs[0]));
 		covered_ms += KEA_ATTEMPTS * export_format_kea_timeout_ms(
 						 data->client_deadline_ms);
-	} while (data->has_same_targets && covered_ms < KEA_OUTAGE_MS);
+	} while (covered_ms < KEA_OUTAGE_MS);
 }
 
 static void
@@ -274,8 +272,7 @@ export_format_kea(struct sbuf *out, const struct export_data *data)
 	else
 		sbuf_addf(out, "\"secret\": \"%s\"", data->secret);
 	sbuf_add(out, " }\n  ],\n");
-	sbuf_addf(out, "  \"comment\": \"%s\",\n",
-	    data->has_same_targets ? KEA_REPEATED : KEA_NOT_REPEATED);
+	sbuf_addf(out, "  \"comment\": \"%s\",\n", KEA_REPEATED);
 	add_kea_domains(out, data, false);
 	add_kea_domains(out, data, true);
 	sbuf_add(out,

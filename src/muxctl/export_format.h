@@ -24,7 +24,6 @@ struct export_data {
 	struct addr addrs[EXPORT_ADDRS_MAX];
 	size_t naddrs;
 	unsigned client_deadline_ms;
-	bool has_same_targets; /* for all of the zones */
 };
 
 /* The functions in powerdns.sh, as a string. Makefile.am generates it. */

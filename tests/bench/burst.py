@@ -19,6 +19,7 @@ from kea import Kea, address_of, name_of
 from real import KINDS, mux, parse_args, servers, wait_in_sync
 from relay import Link
 import shim
+from sync_rig import PowerDNS
 
 TARGETS = 2
 MAX_INFLIGHT = 64  # Kea works on 32, and more can overflow its socket
@@ -33,9 +34,11 @@ class Case(NamedTuple):
     kind: str
     kea_timeout_ms: int
     fsync_ms: int = 0
+    statement_us: int = 0  # for each SQL statement
     round_trip_s: float = 0
     loss: float = 0  # of datagrams in each direction; implies transport "udp"
     timeout_ms: int = DEFAULT_TIMEOUT_MS  # of the targets
+    entries: int = 1  # for ddns-mux in Kea's dns-servers
 
 
 CASES = {"pdns": Case("pdns", 2000, fsync_ms=120),
@@ -43,7 +46,13 @@ CASES = {"pdns": Case("pdns", 2000, fsync_ms=120),
          "knot": Case("knot", 500, fsync_ms=300),
          "distant": Case("knot", 500, round_trip_s=0.12),
          "lossy": Case("bind", 2000, loss=0.02),
-         "tuned": Case("bind", 2000, loss=0.02, timeout_ms=1500)}
+         "tuned": Case("bind", 2000, loss=0.02, timeout_ms=1500),
+         "sql": Case("pdns", 4000, statement_us=6500, entries=5),
+         "sql-0.7": Case("pdns", 2000, statement_us=6500, entries=10),
+         "sql-5": Case("pdns", 4000, statement_us=5000, entries=5),
+         "sql-10": Case("pdns", 4000, statement_us=10000, entries=5),
+         "sql-tuned": Case("pdns", 12000, statement_us=10000, entries=5,
+                           timeout_ms=15000)}
 
 
 class BadLink(Link):
@@ -82,18 +91,20 @@ class Site:
         key = servers.random_key("server.")
         self.case, self.is_synced = case, is_synced
         self.storage = enter(shim.controlled(library))
+        # The default caches of PowerDNS save it many statements.
+        kind = PowerDNS if case.statement_us else KINDS[case.kind]
         self.servers = [
-            enter(self.storage.preload(
-                KINDS[case.kind](directory / f"t{i}", [key])))
+            enter(self.storage.preload(kind(directory / f"t{i}", [key])))
             for i in range(TARGETS if binary else 1)]
-        ports = [server.port if case.fsync_ms else
+        ports = [server.port if case.fsync_ms or case.statement_us else
                  enter(BadLink(server, case)).port for server in self.servers]
         if binary:
             key = servers.random_key("client.")
             self.mux = enter(self.make_mux(binary, key, ports))
         port = self.mux.udp[1] if binary else ports[0]
         self.kea = Kea(stack, directory / "d2", key, port,
-                       timeout_ms=case.kea_timeout_ms)
+                       timeout_ms=case.kea_timeout_ms,
+                       entries=case.entries if binary else 1)
         self.settle()
 
     def make_mux(self, binary, key, ports):
@@ -118,11 +129,13 @@ class Site:
             wait_in_sync(self.mux)
         servers.wait_until(is_stable, servers.STOP_TIMEOUT, "the last write")
 
-    def step(self, hosts, change, ttl, fsync_ms):
+    def step(self, hosts, change, ttl, is_slow):
         """Returns the hosts that are wrong on any server afterwards."""
-        self.storage.fsync_ms = fsync_ms
+        if is_slow:
+            self.storage.fsync_ms = self.case.fsync_ms
+            self.storage.statement_us = self.case.statement_us
         self.kea.change(change, hosts, MAX_INFLIGHT, ttl=ttl)
-        self.storage.fsync_ms = 0
+        self.storage.fsync_ms = self.storage.statement_us = 0
         self.settle()
         return set().union(*(wrong_hosts(server, hosts, change, ttl)
                              for server in self.servers))
@@ -135,10 +148,10 @@ def measure(library, case, count, setup):
     with contextlib.ExitStack() as stack:
         site = Site(stack, library, case, *setup)
         for change, ttl in STEPS:
-            wrong = site.step(range(count), change, ttl, case.fsync_ms)
+            wrong = site.step(range(count), change, ttl, is_slow=True)
             counts.append(len(wrong))
             if wrong and change == "add":
-                site.step(wrong, change, ttl, fsync_ms=0)
+                site.step(wrong, change, ttl, is_slow=False)
     return counts
 
 
@@ -148,7 +161,7 @@ def print_round(library, name, count, setups):
         results = [pool.submit(measure, library, CASES[name], count, setup)
                    for setup in setups.values()]
         for label, result in zip(setups, results):
-            print(f"{count:5}  {name:8} {label:14}",
+            print(f"{count:5}  {name:9} {label:14}",
                   *(f"{wrong:7}" for wrong in result.result()), flush=True)
 
 
@@ -158,7 +171,7 @@ def main():
     for label, binary in args.programs.items():
         setups[f"{label}-sync"] = binary, True
         setups[label] = binary, False
-    print("hosts  case     wrong after:       add   renew  remove")
+    print("hosts  case      wrong after:       add   renew  remove")
     with tempfile.TemporaryDirectory() as directory:
         library = shim.build(pathlib.Path(directory))
         for count in args.names:

@@ -17,7 +17,7 @@ from real import parse_args, servers, synced_mux, wait_in_sync
 from zones import loaded
 
 KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
-KEA_TIMEOUT_MS = 2000  # as "ddns-muxctl export kea" writes it
+KEA_TIMEOUT_MS = 4000  # as "ddns-muxctl export kea" writes it
 CLIENT_DEADLINE_MS = 400  # the default
 BATCH, BATCH_S = 5, 0.1  # 50 hosts per second
 

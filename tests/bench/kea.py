@@ -25,8 +25,8 @@ from relay import Link
 import shim
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
-TIMEOUT_S = 120.0
-KEA_TIMEOUT_MS = 2000  # as "ddns-muxctl export kea" writes it
+TIMEOUT_S = 600.0
+KEA_TIMEOUT_MS = 4000  # as "ddns-muxctl export kea" writes it
 DEFAULT_DEADLINE_MS = 400
 TARGETS = 2
 BURST_HOSTS = range(1000000, 1000200)  # those of the second Kea

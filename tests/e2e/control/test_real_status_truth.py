@@ -3,7 +3,6 @@
 import json
 import random
 import re
-import resource
 import time
 
 import pytest
@@ -224,19 +223,8 @@ def test_names_that_a_server_rejects_are_not_critical(rig):
 def add_with_disk(rig, kind):
     """Adds a server that survives set_disk_full()."""
     server = rig.add(kind)
-    command = ["sh", "-c", 'trap "" XFSZ; exec "$@"', "sh", *server.command()]
-    with server.stopped():
-        server.command = lambda: command
+    server.allow_full_disk()
     return server
-
-
-def set_disk_full(server, is_full):
-    """The servers respond as on a full file system: PowerDNS closes the
-    connection, and BIND and Knot return SERVFAIL. Unlike there, not even the
-    rest of a file's last block can be written."""
-    _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
-    resource.prlimit(server.process.pid, resource.RLIMIT_FSIZE,
-                     (0 if is_full else hard, hard))
 
 
 @pytest.mark.parametrize("kind, workers", zip(KINDS, [1, 2, 3]))
@@ -245,7 +233,7 @@ def test_servers_that_cannot_write_are_critical(rig, kind, workers):
     daemon, *_ = rig.quick_start(workers=workers, **mux.NO_DEADLINE)
     with rig.unchanged(lambda server: data(server) | stamps(server)):
         for server in servers:
-            set_disk_full(server, True)
+            server.set_disk_full(True)
         assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
         eventually(lambda: "free disk space" in " ".join(
             daemon.ctl("status", status=None).split()), True)
@@ -253,7 +241,7 @@ def test_servers_that_cannot_write_are_critical(rig, kind, workers):
         daemon.reload()
         check(daemon, "down")
         for server in servers:
-            set_disk_full(server, False)
+            server.set_disk_full(False)
         eventually(lambda: report(daemon)["state"], "OK")
         daemon.wait()
     check(daemon, "OK")
@@ -262,11 +250,11 @@ def test_servers_that_cannot_write_are_critical(rig, kind, workers):
 def test_server_that_could_not_write_still_gets_updates(rig):
     full, freed = (add_with_disk(rig, kind) for kind in ("pdns", "knot"))
     daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
-    set_disk_full(full, True)
-    set_disk_full(freed, True)
+    full.set_disk_full(True)
+    freed.set_disk_full(True)
     assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
     check(daemon, "down")
-    set_disk_full(freed, False)
+    freed.set_disk_full(False)
     daemon.update(*claim("laptop", "a"))
     check(daemon, "degraded")
 
@@ -274,10 +262,10 @@ def test_server_that_could_not_write_still_gets_updates(rig):
 def test_disks_that_fill_one_after_the_other_are_critical(rig):
     early, late = (add_with_disk(rig, "bind") for _ in range(2))
     daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
-    set_disk_full(early, True)
+    early.set_disk_full(True)
     daemon.update(*claim("laptop", "a"))
     daemon.wait_reason(early, "SERVFAIL")
-    set_disk_full(late, True)
+    late.set_disk_full(True)
     assert daemon.send(*renew("laptop", "a")) == "SERVFAIL"
     eventually(lambda: report(daemon)["state"], "failing")
 
@@ -287,7 +275,7 @@ def test_failed_write_test_is_repeated_after_a_pause(rig):
     pause_s, pauses = 1, 3
     server = add_with_disk(rig, "pdns")
     daemon, _ = rig.quick_start(workers=1, **mux.NO_DEADLINE)
-    set_disk_full(server, True)
+    server.set_disk_full(True)
     assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
     eventually(lambda: report(daemon)["state"], "down")
     link = daemon.links[server]

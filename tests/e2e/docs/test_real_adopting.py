@@ -47,7 +47,7 @@ def merged(old, part):
     if part.startswith('"dns-server-timeout"'):
         timeout, servers = part.split("\n", 1)
         assert int(re.search(r"\d+", timeout)[0]) <= lived_in.KEA_TIMEOUT_MS
-        servers = re.sub(r"({.*}), \.\.\.", ", ".join([r"\1"] * 10), servers)
+        servers = re.sub(r"({.*}), \.\.\.", ", ".join([r"\1"] * 5), servers)
         return re.sub(r'"dns-servers": \[.*?\]', servers, old)
     if part.startswith("{ name"):
         return one_more_target(old, part)

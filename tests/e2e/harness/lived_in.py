@@ -30,7 +30,7 @@ CONNECTIONS = 8  # at a time, because Knot can delay each update by a second
 OLD_LEASES = 3
 RESERVED = "wpad.example.org."
 SECRET_FILE = "/etc/kea/dhcp.secret"
-KEA_TIMEOUT_MS = 3400  # as exported after guide_site.with_long_timeouts()
+KEA_TIMEOUT_MS = 5400  # as exported after guide_site.with_long_timeouts()
 
 # What a server is before the guide is followed.
 PRIMARY, SECONDARY, NEW, DRIFTED = "primary", "secondary", "new", "drifted"

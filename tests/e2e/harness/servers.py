@@ -12,6 +12,7 @@ import hashlib
 import json
 import os
 import re
+import resource
 import secrets
 import shutil
 import signal
@@ -342,6 +343,20 @@ class DnsServer(Server):
             for path, content in backup.items():
                 path.write_bytes(content)
 
+    def allow_full_disk(self):
+        """Restarts it so that it survives set_disk_full()."""
+        command = ["sh", "-c", 'trap "" XFSZ; exec "$@"', "sh", *self.command()]
+        with self.stopped():
+            self.command = lambda: command
+
+    def set_disk_full(self, is_full):
+        """The servers respond as on a full file system: PowerDNS closes the
+        connection, and BIND and Knot return SERVFAIL. Unlike there, not even
+        the rest of a file's last block can be written."""
+        _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
+        resource.prlimit(self.process.pid, resource.RLIMIT_FSIZE,
+                         (0 if is_full else hard, hard))
+
     def wipe(self):
         """Simulates a reinstallation: zones keep only SOA and NS."""
         self.restore({})
@@ -574,6 +589,11 @@ zone:
     def command(self):
         return [find_program("knotd"), "-c", str(self.dir / "knot.conf")]
 
+    def freeze_zone(self, zone):
+        subprocess.run([find_program("knotc"), "-c", self.dir / "knot.conf",
+                        "-b", "zone-freeze", zone], capture_output=True,
+                       timeout=60, check=True)
+
 
 class Yadifa(DnsServer):
     """yadifad, which cannot be a target of a synced zone."""
@@ -700,23 +720,26 @@ class KeaD2(Server):
                         r" DHCP_DDNS Request ID ([0-9A-F]+)")
 
     def __init__(self, directory, key, dns_port, timeout_ms=20000,
-                 dns_host=HOST, digest_bits=0):
+                 dns_host=HOST, digest_bits=0, entries=1):
         super().__init__(directory)
-        self.key, self.other_keys = key, ()
+        self.key, self.other_keys, self.zones = key, (), ZONES
         self.digest_bits = digest_bits  # MAC length; 0: not truncated
         self.dns_server = (dns_host, dns_port)
+        self.entries = entries  # how often dns-servers lists it
         self.timeout_ms = timeout_ms
         self.mode = CONFLICT_MODES[0]  # of the requests of exchange()
 
     def domain(self, zone):
         host, port = self.dns_server
+        entry = {"ip-address": host, "port": port}
         return {"name": zone, "key-name": self.key.name,
-                "dns-servers": [{"ip-address": host, "port": port}]}
+                "dns-servers": [entry] * self.entries}
 
     def domains(self):
-        return {"forward-ddns": {"ddns-domains": [self.domain(FORWARD)]},
-                "reverse-ddns": {"ddns-domains": [self.domain(REVERSE4),
-                                                  self.domain(REVERSE6)]}}
+        return {side: {"ddns-domains": [
+            self.domain(zone) for zone in self.zones
+            if zone.endswith(".arpa.") == (side == "reverse-ddns")]}
+            for side in ("forward-ddns", "reverse-ddns")}
 
     def configure(self):
         settings = {
@@ -762,6 +785,12 @@ class KeaD2(Server):
         with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as udp:
             udp.sendto(struct.pack("!H", len(text)) + text,
                        (HOST, self.port))
+
+    def wait_read(self):
+        """Waits until its socket is empty, so that no request overflows it."""
+        empty = rf":{self.port:04X} \S+ \S+ \w+:0+ "
+        wait_until(lambda: re.search(empty, Path("/proc/net/udp").read_text()),
+                   START_TIMEOUT, "D2 reads its requests")
 
     def results(self, start=0):
         """Returns {DHCID: [result, ...]} from log offset start onwards."""

@@ -4,7 +4,7 @@
  * clock steps, worker crashes and stalls, forged log lines and failing calls.
  * shim.py controls it through a file that all processes map (SHIM_CONTROL).
  * Only the clocks also affect the parent. A name server that preloads it shares
- * the clock, and has slow storage if fsync_ms is set.
+ * the clock, and has slow storage if fsync_ms or statement_us is set.
  */
 #include <sys/mman.h>
 #include <sys/socket.h>
@@ -47,7 +47,7 @@ struct control {
 	_Atomic uint32_t has_stalled;
 	_Atomic uint32_t error[NCALLS];
 	_Atomic uint32_t failed[NCALLS];
-	_Atomic uint32_t fsync_ms;
+	_Atomic uint32_t fsync_ms, statement_us;
 };
 
 static struct control *control;
@@ -162,6 +162,31 @@ pthread_cond_timedwait(
 
 FLUSH(fsync)
 FLUSH(fdatasync)
+
+/* PowerDNS loads SQLite with its backend, where RTLD_NEXT need not find it. */
+static uintptr_t
+find_in_sqlite(const char *name)
+{
+	return (uintptr_t)dlsym(dlopen("libsqlite3.so.0", RTLD_LAZY), name);
+}
+
+int sqlite3_step(void *statement);
+
+/* A slow database: delays the first step of each SQL statement. */
+int
+sqlite3_step(void *statement)
+{
+	static int (*step)(void *), (*is_busy)(void *);
+
+	if (step == NULL || is_busy == NULL) {
+		is_busy = (int (*)(void *))find_in_sqlite("sqlite3_stmt_busy");
+		step = (int (*)(void *))find_in_sqlite("sqlite3_step");
+	}
+	if (control != NULL && control->statement_us != 0 &&
+	    !is_busy(statement))
+		(void)usleep(control->statement_us);
+	return step(statement);
+}
 
 /* Worker crashes */
 

@@ -25,7 +25,7 @@ class Control(ctypes.Structure):
         ("must_stall", ctypes.c_uint32), ("has_stalled", ctypes.c_uint32),
         ("_error", ctypes.c_uint32 * len(CALLS)),
         ("_failed", ctypes.c_uint32 * len(CALLS)),
-        ("fsync_ms", ctypes.c_uint32),
+        ("fsync_ms", ctypes.c_uint32), ("statement_us", ctypes.c_uint32),
     ]
 
     def preload(self, server):

@@ -162,6 +162,9 @@ class RndcBind(servers.Bind):
         subprocess.run([servers.find_program("rndc"), "-s", ADMIN_HOST, "-p",
                         str(self.port), "-k", key, *words], check=True)
 
+    def freeze_zone(self, zone):
+        self.rndc("freeze", zone)
+
 
 class SignedBind(servers.Bind):
     """Signs the zone itself, which is no longer the default in BIND 9.20."""

@@ -1,9 +1,12 @@
 # SPDX-License-Identifier: ISC
-"""Kea retries during an outage, with the domains that "export kea" prints. The
-cases mostly wait, so they run at the same time. "pytest -s" shows the figures
-of doc/design/BENCHMARKS.md 9."""
+"""With the domains that "export kea" prints, Kea retries during an outage, and
+no fault of one zone costs more hosts than without ddns-mux. The cases mostly
+wait, so they run at the same time. "pytest -s" shows the figures of
+doc/design/BENCHMARKS.md 9."""
+import collections
 import concurrent.futures
 import contextlib
+import sqlite3
 import threading
 import time
 
@@ -12,45 +15,59 @@ import pytest
 import mux
 from interop.test_real_kea import KEA_KEY, lease
 from relay import Link
-from servers import (FORWARD, HOST, ExportedKeaD2, dhcid, free_port,
-                     name_change, random_key, send_update)
-from sync_rig import KEY, PowerDNS, data
+from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
+                     free_port, name_change, random_key, send_update,
+                     wait_until)
+from sync_rig import KEY, PowerDNS, RndcBind, data
 
-BRANCH, REVERSE = "example.net.", "10.in-addr.arpa."
+BRANCH, REVERSE = "example.com.", "10.in-addr.arpa."
 ZONES = [FORWARD, BRANCH, REVERSE]
 RATE = 5  # leases per second
 BURST = 20  # leases
 MARGIN_S = 5  # of leases before and after an outage
 DRAIN_S = 120  # limit for Kea to finish after the last lease
-ATTEMPTS, TRANSACTIONS = 30, 32  # of Kea: for each update, and at a time
+ATTEMPTS, TRANSACTIONS = 15, 32  # of Kea: for each update, and at a time
 PROMPT_S = 10  # a lease that has not waited for others, on a busy host
+CONFINED_S = 30  # one that has waited until a broken zone got SERVFAIL
+KEA_TIMEOUT_MS = 4000  # as exported
+SYNCED = {"require_confirmation": "available", "sync_zones": ZONES}
+PLAIN = {"require_confirmation": "all"}
+SEPARATE = [FORWARD, REVERSE], [BRANCH]  # the zones of two servers
+
+Loss = collections.namedtuple("Loss", "healthy broken delay_s")
 
 
 class Site:
-    """Kea, ddns-mux with the default timeouts, and two PowerDNS servers."""
+    """Kea, ddns-mux with the default timeouts, and name servers."""
 
     def __init__(self, stack, directory):
         self.stack, self.directory = stack, directory
-        self.servers = [stack.enter_context(
-            PowerDNS(directory / name, [KEY], ZONES)) for name in "ab"]
-        self.links = []
+        self.servers, self.links = [], []
         self.daemon = self.kea = None
         self.sent, self.delays = {}, {}  # times by lease
         self.pending, self.log_offset = {}, 0  # leases by DHCID
+
+    def add_servers(self, kind=PowerDNS, zones=(ZONES, ZONES)):
+        """zones are those of each server."""
+        self.servers = [
+            self.stack.enter_context(kind(self.directory / name, [KEY], served))
+            for name, served in zip("ab", zones)]
 
     def add_links(self):
         """Only where needed, because the links of all cases share one CPU."""
         self.links = [self.stack.enter_context(Link(s)) for s in self.servers]
 
-    def start_daemon(self, key=KEA_KEY, zones=(ZONES, ZONES), **settings):
-        """zones are those of each server."""
+    def targets(self):
+        return [server.as_target(server.dir.name, port=link.port,
+                                 zones=server.zones) for server, link
+                in zip(self.servers, self.links or self.servers)]
+
+    def start_daemon(self, key=KEA_KEY, **settings):
+        if not self.servers:
+            self.add_servers()
         self.daemon = self.stack.enter_context(mux.Mux(
-            [server.as_target(server.dir.name, port=link.port, zones=served)
-             for server, link, served
-             in zip(self.servers, self.links or self.servers, zones)],
-            [key], listen_udp=f"{HOST}:{free_port()}", control_socket=True,
-            **settings or {"require_confirmation": "available",
-                           "sync_zones": ZONES}))
+            self.targets(), [key], listen_udp=f"{HOST}:{free_port()}",
+            control_socket=True, **settings or SYNCED))
         self.daemon.ctl("wait")
 
     def start_kea(self, key=KEA_KEY, **options):
@@ -68,10 +85,11 @@ class Site:
             if one := self.pending.pop(ident, None):
                 self.delays[one] = time.monotonic() - self.sent[one]
 
-    def send_lease(self):
-        """The leases alternate between the two forward zones."""
+    def send_lease(self, zone=None):
+        """By default, the leases alternate between the two forward zones."""
         n = len(self.sent)
-        one = f"c{n}", f"h{n}.{ZONES[n % 2]}", f"10.0.{n // 256}.{n % 256}"
+        zone = zone or ZONES[n % 2]
+        one = f"c{n}", f"h{n}.{zone}", f"10.0.{n // 256}.{n % 256}"
         self.sent[one], self.pending[dhcid(*one[:2])] = time.monotonic(), one
         self.kea.send(name_change("add", *one))
 
@@ -97,9 +115,33 @@ class Site:
     def count_wrong(self):
         """Returns the number of hosts that lack a record on some server."""
         self.daemon.ctl("wait")
-        found = [set().union(*(data(server, zone) for zone in ZONES))
-                 for server in self.servers]
-        return sum(not lease(*one) <= found[0] & found[1] for one in self.sent)
+        return len(self.find_wrong(ZONES))
+
+    def find_wrong(self, zones):
+        """Returns the leases whose records are not in these zones on all of
+        their running servers."""
+        found = set()
+        for zone in zones:
+            found |= set.intersection(*(
+                data(server, zone) for server in self.servers
+                if zone in server.zones and not server.has_exited()))
+        return {one for one in self.sent if not lease(*one) <= found}
+
+
+class DirectKea(KeaD2):
+    """The control: it updates the first server of each zone by itself."""
+
+    def __init__(self, site):
+        super().__init__(site.directory / "d2", KEY, None, KEA_TIMEOUT_MS)
+        self.zones = ZONES
+        self.ports = {
+            zone: link.port for server, link in reversed(
+                list(zip(site.servers, site.links or site.servers)))
+            for zone in server.zones}
+
+    def domain(self, zone):
+        return super().domain(zone) | {
+            "dns-servers": [{"ip-address": HOST, "port": self.ports[zone]}]}
 
 
 # Faults
@@ -129,11 +171,74 @@ def servers_drop(site):
     return cut(site.links, "silent")
 
 
+@contextlib.contextmanager
+def databases_locked(site):
+    with contextlib.ExitStack() as stack:
+        for server in site.servers:
+            stack.enter_context(contextlib.closing(sqlite3.connect(
+                server.database, timeout=DRAIN_S))).execute("BEGIN IMMEDIATE")
+        yield
+
+
+# Faults of the zone BRANCH. The control has no site.daemon.
+
+
+def zone_not_loaded(site):
+    with site.servers[0].stopped():
+        (site.servers[0].dir / f"{BRANCH}zone").write_text("mistake")
+
+
+def zone_on_no_server(site):
+    for server in site.servers:
+        with server.stopped():
+            server.pdnsutil("delete-zone", BRANCH)
+
+
+def zone_added_during_outage(site):
+    site.servers[1].stop()
+    if site.daemon:
+        site.daemon.rewrite(site.targets(), [KEA_KEY],
+                            **site.daemon.settings | SYNCED)
+        site.daemon.ctl("reload")
+
+
+def zone_frozen(site):
+    for server in site.servers:
+        server.freeze_zone(BRANCH)
+
+
+def inserts_fail(site):
+    """PowerDNS then closes the connection, which the zones share."""
+    for server in site.servers:
+        server.sql("CREATE TRIGGER fail BEFORE INSERT ON records WHEN new.name "
+                   f"GLOB '*.{BRANCH[:-1]}' "
+                   "BEGIN SELECT RAISE(FAIL, 'bad'); END")
+
+
+def server_stopped(site):
+    site.servers[1].stop()
+
+
+def server_drops(site):
+    site.links[1].cut("silent")
+
+
+def server_has_other_key(site):
+    with site.servers[1].stopped():
+        site.servers[1].keys = [random_key(KEY.name)]
+
+
+def disk_full(site):
+    site.servers[1].allow_full_disk()
+    site.servers[1].set_disk_full(True)
+
+
 # Cases. Each returns its figures.
 
 
 def outage(site, fault, seconds, allowed=(0,), change=list, **settings):
-    if fault != daemon_down:
+    site.add_servers()
+    if fault in (servers_refuse, servers_drop):
         site.add_links()
     site.start_daemon(**settings)
     site.start_kea(change=change)
@@ -144,12 +249,16 @@ def outage(site, fault, seconds, allowed=(0,), change=list, **settings):
 
 
 def outage_without_sync(site, fault):
-    return outage(site, fault, 30, require_confirmation="all")
+    return outage(site, fault, 30, **PLAIN)
+
+
+def outage_with_some_sync(site, fault):
+    return outage(site, fault, 30, **PLAIN, sync_zones=[FORWARD, BRANCH])
 
 
 def one_entry(site, fault):
-    """The control: more than half of the hosts are lost."""
-    return outage(site, fault, 30, range(100, 200), lambda entries: entries[:1])
+    """The control: two rounds of Kea's transactions are lost."""
+    return outage(site, fault, 30, range(50, 200), lambda entries: entries[:1])
 
 
 def two_daemons(site):
@@ -159,7 +268,7 @@ def two_daemons(site):
     second = site.daemon
     entry = {"ip-address": HOST, "port": second.udp[1], "key-name": key.name}
     site.start_daemon()
-    site.start_kea(change=lambda entries: [entries[0], entry] * 5,
+    site.start_kea(change=lambda entries: [entries[0], entry] * 3,
                    other_keys=[key])
     site.send_leases(MARGIN_S)
     site.daemon.stop()
@@ -170,15 +279,63 @@ def two_daemons(site):
     return f"a lease takes up to {max(site.delays.values()):.0f} s"
 
 
-def branch_down(site, seconds, repeats):
-    """One zone has its own server. Repeating the entry delays the other."""
-    site.start_daemon(zones=([FORWARD, REVERSE], [BRANCH]))
-    site.start_kea(change=lambda entries: entries * repeats)
-    site.run(lambda _: site.servers[1].stopped(), seconds)
-    delay = max(delay for (_, name, _), delay in site.delays.items()
-                if name.endswith(FORWARD))
-    assert (delay > PROMPT_S) == (repeats > 1)
-    return f"the other zone is delayed by up to {delay:.0f} s"
+def staggered_return(site, seconds):
+    """Two servers with different zones fail together. One returns after so many
+    seconds, and the other after twice as many."""
+    site.add_servers(zones=SEPARATE)
+    site.add_links()
+    site.start_daemon(**SYNCED | WORKERS)
+    site.start_kea()
+    with cut(site.links[1:], "refused"):
+        with cut(site.links[:1], "silent"):
+            site.send_leases(seconds)
+        site.send_leases(seconds)
+    site.drain()
+    assert site.count_wrong() == 0
+    return f"0 of {len(site.sent)} hosts are wrong"
+
+
+def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
+    """Sends a burst of leases to the broken zone, and then leases to both."""
+    def measure(one, has_daemon):
+        """Returns the hosts lost in each zone, and the healthy one's delay."""
+        one.add_servers(kind, zones)
+        if fault == server_drops:
+            one.add_links()
+        if has_daemon:
+            one.start_daemon(**settings)
+            one.start_kea()
+        else:
+            one.kea = one.stack.enter_context(DirectKea(one))
+        fault(one)
+        if has_daemon:
+            wait_until(lambda: send_update(
+                one.daemon.tcp[1], KEA_KEY, ["add ready 60 TXT a"]) ==
+                "NOERROR", DRAIN_S, "the healthy zone works")
+        for n in range(1, burst + 1):
+            one.send_lease(BRANCH)
+            if n % (2 * BURST) == 0:
+                one.kea.wait_read()
+        one.send_leases(seconds)
+        one.drain()
+        healthy = {host for host in one.sent if host[1].endswith(FORWARD)}
+        results = one.kea.results()
+        if not has_daemon:
+            del one.servers[1:]  # Kea has not updated them
+        return Loss(len(healthy & one.find_wrong([FORWARD, REVERSE])),
+                    sum(results[dhcid(*host[:2])] == ["ADD_FAILED"]
+                        for host in set(one.sent) - healthy),
+                    round(max(one.delays[host] for host in healthy), 1))
+
+    with concurrent.futures.ThreadPoolExecutor() as pool:
+        ours, control = pool.map(
+            measure, [site, Site(site.stack, site.directory / "c")],
+            [True, False])
+    assert ours.healthy == control.healthy == 0, (ours, control)
+    assert ours.delay_s < CONFINED_S, (ours, control)
+    # doc/HOW-IT-WORKS.md 3: a new zone needs all name servers.
+    assert (ours.broken > control.broken) == (fault == zone_added_during_outage)
+    return f"{ours}; Kea alone: {control}"
 
 
 def wrong_key(site):
@@ -189,6 +346,8 @@ def wrong_key(site):
     good = site.stack.enter_context(
         ExportedKeaD2(site.directory / "good", KEA_KEY, site.daemon))
     for n in range(10):
+        for _ in range(RATE):
+            site.send_lease()
         site.send_leases(1)
         done = good.add("good", f"good.{FORWARD}", f"10.1.0.{n}")
         assert done.result == "ADD_SUCCEEDED"
@@ -216,6 +375,7 @@ def refused_name(site):
 
 def failing_name(site, seconds):
     """The servers respond to one name with SERVFAIL. It delays no other."""
+    site.add_servers()
     for server in site.servers:
         server.sql("CREATE TRIGGER fail BEFORE INSERT ON records WHEN new.name "
                    "= 'bad.example.org' BEGIN SELECT RAISE(FAIL, 'bad'); END")
@@ -236,19 +396,42 @@ def failing_name(site, seconds):
 
 FAULTS = daemon_down, servers_refuse, servers_drop
 SHORT = [*((outage, fault, 30) for fault in FAULTS),
-         (one_entry, daemon_down), (two_daemons,), (branch_down, 30, 1),
-         (wrong_key,), (refused_name,), (failing_name, 20)]
+         (one_entry, daemon_down), (two_daemons,), (staggered_return, 15),
+         (wrong_key,), (refused_name,), (failing_name, 20),
+         (outage_without_sync, databases_locked),
+         (outage_with_some_sync, databases_locked)]
+ONE, BOTH = [ZONES], [ZONES, ZONES]
+WORKERS = {"workers": 3}  # BRANCH then has a worker of its own
+QUICK = {
+    "short": SHORT,
+    "zone faults": [(broken_zone, *row) for row in (
+        (zone_not_loaded, RndcBind, ONE, PLAIN),
+        (zone_not_loaded, RndcBind, ONE, SYNCED | WORKERS),
+        (zone_on_no_server, PowerDNS, BOTH, SYNCED, 600),
+        (zone_added_during_outage, PowerDNS, BOTH,
+         SYNCED | WORKERS | {"sync_zones": [FORWARD, REVERSE]}),
+        (inserts_fail, PowerDNS, ONE, SYNCED),
+        (zone_frozen, RndcBind, BOTH, SYNCED),
+        (zone_frozen, Knot, BOTH, SYNCED))],
+    "server faults": [(broken_zone, *row) for row in (
+        (server_stopped, PowerDNS, SEPARATE, PLAIN),
+        (server_drops, PowerDNS, SEPARATE, SYNCED | WORKERS),
+        (server_has_other_key, RndcBind, SEPARATE, SYNCED),
+        (disk_full, RndcBind, SEPARATE, PLAIN | WORKERS),
+        (disk_full, PowerDNS, SEPARATE, SYNCED))]}
 SLOW = {
-    "minute": [(outage, fault, 55) for fault in FAULTS],
+    "minute": [(outage, fault, 50) for fault in FAULTS],
     "variants": [*((one_entry, fault) for fault in FAULTS[1:]),
                  *((outage_without_sync, fault) for fault in FAULTS)],
     "limits": [(outage, daemon_down, 120, range(2 * TRANSACTIONS + 1)),
-               (branch_down, 70, 10), (failing_name, 70)]}
+               (staggered_return, 25), (failing_name, 70),
+               (broken_zone, zone_not_loaded, RndcBind, ONE, PLAIN, 0, 120)]}
 
 
-@pytest.mark.parametrize("cases", [pytest.param(SHORT, id="short"), *(
-    pytest.param(SLOW[name], id=name, marks=pytest.mark.slow)
-    for name in SLOW)])
+@pytest.mark.parametrize("cases", [
+    *(pytest.param(QUICK[name], id=name) for name in QUICK),
+    *(pytest.param(SLOW[name], id=name, marks=pytest.mark.slow)
+      for name in SLOW)])
 def test_kea_retries(tmp_path_factory, cases):
     def run(directory, case, *arguments):
         with contextlib.ExitStack() as stack:
@@ -258,7 +441,8 @@ def test_kea_retries(tmp_path_factory, cases):
         futures = [pool.submit(run, tmp_path_factory.mktemp("kea"), *case)
                    for case in cases]
     for case, future in zip(cases, futures):
-        print(*(getattr(part, "__name__", part) for part in case), "-",
+        print(*(getattr(part, "__name__", part) for part in case
+                if callable(part) or isinstance(part, int)), "-",
               future.exception() or future.result())
     for future in futures:
         future.result()

@@ -174,7 +174,7 @@ def test_kea_gets_a_listener_for_its_key(kea, listeners, sources, expected):
     assert found["forward-ddns"]["ddns-domains"] == []
     assert found["reverse-ddns"]["ddns-domains"] == [{
         "name": IP6 + ".", "key-name": "b.",
-        "dns-servers": [{"ip-address": expected, "port": 53}] * 10}]
+        "dns-servers": [{"ip-address": expected, "port": 53}] * 5}]
 
 
 def test_export_says_what_is_missing(kea):

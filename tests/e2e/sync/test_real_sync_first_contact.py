@@ -15,7 +15,7 @@ from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, data,
 
 assert fixture_rig
 PRODUCTION = "@ MX 10 h0\n" + "".join(f"h{n} A 192.0.2.{n}\n" for n in range(8))
-KEA_TIMEOUT_MS = 2000  # as exported
+KEA_TIMEOUT_MS = 4000  # as exported
 
 
 def resolve_as_advised(rig, daemon, source, production):

@@ -95,7 +95,7 @@ test_output_matches_expected_files(void **state)
 	    {"bind-forward", "bind", "forward", NULL},
 	    {"bind-unsigned", "bind", "unsigned", NULL},
 	    {"kea", "kea", NULL, NULL}, /* the zones have different targets */
-	    {"kea-repeated", "kea", NULL, "example.org"},
+	    {"kea-forward", "kea", NULL, "example.org"},
 	    {"knot", "knot", "all", NULL},
 	    {"knot-unsigned", "knot", "unsigned", NULL},
 	    {"powerdns", "powerdns", "all", NULL},
