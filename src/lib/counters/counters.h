@@ -229,7 +229,7 @@ enum cause_flag {
 	    "REFUSED (data of this type cannot be checked); if you trust " \
 	    "the key with the whole zone, list the type in \"types\"") \
 	X(LEASES_ONLY, "leases_only", REJECTED, \
-	    CAUSE_ACL | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
+	    CAUSE_ACL | CAUSE_KEY_FAULT | CAUSE_LOGS_ZONE | CAUSE_LOGS_RECORD, \
 	    "REFUSED (\"leases_only\" forbids this update); if Kea sent it, " \
 	    "turn on Kea's conflict resolution") \
 	X(RECORD_LIMIT, "record_limit", REJECTED, 0, \
@@ -358,6 +358,8 @@ enum target_counter {
 	X(ACCEPTED, "accepted", NONE) \
 	X(NOERROR, "noerror", KEY_REQUESTS) \
 	X(PREREQ_FAILED, "prereq_failed", KEY_REQUESTS) \
+	/* Those failed prerequisites after which the client gives up. */ \
+	X(NOT_APPLIED, "not_applied", NONE) \
 	X(SERVFAIL, "servfail", KEY_REQUESTS) \
 	X(OTHER_RCODE, "other_rcode", KEY_REQUESTS) \
 	X(NO_RESPONSE, "no_response", KEY_REQUESTS) \
@@ -508,7 +510,7 @@ enum key_counter counters_key_cause(enum counter cause);
 /* Returns the per-key counter for an accepted update with this RCODE. */
 enum key_counter counters_key_rcode(enum rcode rcode);
 
-/* Returns whether the client of a key has a wrong secret, algorithm or clock,
+/* Returns whether the client of a key is misconfigured (CAUSE_KEY_FAULT),
  * given the key's statistics of all workers. now_us is from mono_us(). */
 bool counters_key_has_fault(const struct key_stats *key, uint64_t now_us);
 

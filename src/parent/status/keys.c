@@ -12,11 +12,12 @@
 #define ERROR_TEXT_MAX 256
 
 const struct keys_row keys_heading = {
-    .cells = {"client key", "accepted", "rejected", "failed", "last accepted"}};
+    .cells = {
+	"client key", "succeeded", "rejected", "failed", "last accepted"}};
 
 /* What a row shows, for one key or for several. */
 struct summary {
-	uint64_t accepted, rejected, failed;
+	uint64_t accepted, succeeded, rejected, failed;
 	uint64_t accepted_us; /* the latest, or 0 */
 };
 
@@ -26,11 +27,12 @@ add_key(struct summary *summary, const struct key_stats *key)
 	const uint64_t *n = key->count;
 
 	summary->accepted += n[KSTAT_ACCEPTED];
+	summary->succeeded += n[KSTAT_NOERROR];
 	summary->rejected += n[KSTAT_BAD_SIG] + n[KSTAT_BAD_TIME] +
 			     n[KSTAT_BAD_TRUNC] + n[KSTAT_ACL_DENIED] +
 			     n[KSTAT_REJECTED];
-	summary->failed +=
-	    n[KSTAT_SERVFAIL] + n[KSTAT_OTHER_RCODE] + n[KSTAT_NO_RESPONSE];
+	summary->failed += n[KSTAT_SERVFAIL] + n[KSTAT_OTHER_RCODE] +
+			   n[KSTAT_NO_RESPONSE] + n[KSTAT_NOT_APPLIED];
 	if (key->accepted_us > summary->accepted_us)
 		summary->accepted_us = key->accepted_us;
 }
@@ -95,12 +97,12 @@ static void
 print_row(FILE *out, const char *name, const struct summary *summary,
     bool is_marked, void (*print)(FILE *out, const struct keys_row *row))
 {
-	char accepted[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
+	char succeeded[CELL_MAX], rejected[CELL_MAX], failed[CELL_MAX];
 	char last[CELL_MAX] = "never", age[AGE_TEXT_MAX];
 	struct keys_row row = {
-	    is_marked, {name, accepted, rejected, failed, last}};
+	    is_marked, {name, succeeded, rejected, failed, last}};
 
-	snprintf(accepted, sizeof(accepted), "%" PRIu64, summary->accepted);
+	snprintf(succeeded, sizeof(succeeded), "%" PRIu64, summary->succeeded);
 	snprintf(rejected, sizeof(rejected), "%" PRIu64, summary->rejected);
 	snprintf(failed, sizeof(failed), "%" PRIu64, summary->failed);
 	if (summary->accepted_us != 0)
@@ -213,6 +215,7 @@ keys_print_json(struct json *json, const struct keys *keys)
 		json_string(
 		    json, "state", is_failing(keys, i) ? "failing" : "OK");
 		json_uint(json, "accepted", summary.accepted);
+		json_uint(json, "succeeded", summary.succeeded);
 		json_uint(json, "rejected", summary.rejected);
 		json_uint(json, "failed", summary.failed);
 		json_uint(

@@ -18,7 +18,7 @@ struct keys {
 	const bool *is_blocked; /* by key; from availability_assess() */
 };
 
-/* A row of the table of keys: name, the numbers of accepted, rejected and
+/* A row of the table of keys: name, the numbers of successful, rejected and
  * failed updates, and the time of the last accepted one. */
 struct keys_row {
 	bool is_failing;
@@ -28,15 +28,15 @@ struct keys_row {
 /* The column headings of the table of keys. */
 extern const struct keys_row keys_heading;
 
-/* Returns whether the client of any key has a wrong secret, algorithm or
- * clock. */
+/* Returns whether the client of any key is misconfigured, as with a wrong
+ * secret or clock. */
 bool keys_have_fault(const struct keys *keys);
 /* Calls print() with a row for each key. If there are more than eight keys,
  * those that are not failing are combined in one row, unless is_full. */
 void keys_print_rows(FILE *out, const struct keys *keys, bool is_full,
     void (*print)(FILE *out, const struct keys_row *row));
-/* Calls print() with the last error of each key whose client has a wrong
- * secret, algorithm or clock. */
+/* Calls print() with the last error of each key whose client is
+ * misconfigured. */
 void keys_print_faults(FILE *out, const struct keys *keys,
     void (*print)(FILE *out, const char *text));
 /* Calls print() with the last error of each key that has a row of its own in

@@ -194,6 +194,9 @@ worker_stats_count_problem(struct worker_stats *stats, const struct slot *slot,
 	struct problem_rate *rate;
 
 	note_key_error(stats, slot, problem);
+	if (problem->cause == STAT_NAME_TAKEN ||
+	    problem->cause == STAT_PREREQUISITE_FAILED)
+		change_key(stats, slot->req.client)->count[KSTAT_NOT_APPLIED]++;
 	if (!has_name) {
 		worker_stats_count(stats, (enum counter)problem->cause,
 		    &slot->origin.from, &slot->req);

@@ -12,9 +12,10 @@ import dns.update
 import pytest
 
 from probe.test_real_probe import with_dnsproxy
-from servers import FORWARD, HOST, REVERSE4, random_key
+from servers import (FORWARD, HOST, REVERSE4, ExportedKeaD2, free_port,
+                     random_key)
 from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, Daemon, claim, eventually,
-                      fixture_rig, leases, reconfigure)
+                      fixture_rig, leases, reconfigure, renew)
 
 assert fixture_rig
 TIMEOUT_S = 5  # the default timeout_ms
@@ -112,6 +113,38 @@ def test_wrong_client_secret_is_critical(rig, algorithm, error):
         eventually(lambda: report(daemon)["keys"][0]["last_error"]["source"]
                    .partition(":")[0], source)
         assert report(daemon)["state"] == state
+
+
+def test_kea_without_conflict_resolution_is_critical(rig, stack):
+    daemon, _ = rig.quick_start("knot", listen_udp=f"{HOST}:{free_port()}",
+                                keys=[CLIENT_KEY.config(leases_only=True)])
+    kea = stack.enter_context(
+        ExportedKeaD2(rig.directory / "d2", CLIENT_KEY, daemon))
+    host = "one", f"laptop.{FORWARD}", "192.0.2.100"
+    kea.mode = "no-check-with-dhcid"
+    assert kea.add(*host).result == "ADD_FAILED"
+    eventually(lambda: report(daemon)["keys"][0]["state"], "failing")
+    assert "turn on Kea's conflict resolution" in text(daemon, status=2)
+    assert 'key_failing{key="client.",reason="leases_only"} 1' in daemon.ctl(
+        "stats", "--prometheus")
+    kea.mode = "check-with-dhcid"
+    assert kea.add(*host).result == "ADD_SUCCEEDED"
+    eventually(lambda: report(daemon)["state"], "OK")
+
+
+@pytest.mark.parametrize("rcode", ["NXRRSET", "SERVFAIL"])
+def test_line_of_a_key_shows_that_most_updates_fail(rig, rcode):
+    daemon, server = rig.start("knot")
+    for name in "laptop", "phone":
+        daemon.update(*claim(name, "owner"))
+    if rcode == "SERVFAIL":
+        daemon.links[server].cut("refused")
+    for n in range(30):
+        assert daemon.send(*renew("laptop", f"rival{n}")) == rcode
+    eventually(lambda: re.search(
+        r"client key (.*) last accepted client\. (\d+ \d+ \d+)",
+        text(daemon, status=None)).groups(),
+        ("succeeded rejected failed", "2 0 30"))
 
 
 def test_denied_names_are_only_recent_problems(rig):

@@ -333,11 +333,13 @@ test_every_key_is_exported(void **state)
 	size_t samples = check_prometheus(text);
 
 	(void)state;
-	check_contains(text, "{key=\"k09999.\",result=\"acl_denied\"} 13\n");
+	check_contains(text, "{key=\"k09999.\",result=\"acl_denied\"} 14\n");
 	free(text);
 	text = render(metrics_prometheus, one, few);
+	/* Each key has key_failing, but neither "accepted" nor "not_applied".
+	 */
 	check_row_int("samples", samples - check_prometheus(text),
-	    (KEYS - 1) * KSTAT_COUNT); /* key_failing instead of "accepted" */
+	    (KEYS - 1) * (KSTAT_COUNT - 1));
 	free(text);
 	free_totals(sum);
 	free_totals(few);
