@@ -102,7 +102,8 @@ $found"
 # Pure code may use other pure code, libc's memory and string functions, and
 # OpenSSL's HMAC. The comparison of zones may also allocate, since its data
 # grows with the zone.
-libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|len|tonum)|snprintf'
+libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|cspn|len|tonum)'
+libc="$libc|snprintf"
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|__assert_fail"

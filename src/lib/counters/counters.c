@@ -31,6 +31,13 @@ counters_message(enum counter counter)
 	return client_rows[counter].message;
 }
 
+void
+counters_trim_remedy(enum counter cause, char *text)
+{
+	if (counters_has(cause, CAUSE_OUTAGE))
+		text[strcspn(text, ";")] = '\0';
+}
+
 const char *
 counters_target_name(enum target_counter counter)
 {

@@ -40,7 +40,8 @@ enum cause_flag {
 	CAUSE_LOGS_ZONE = 1 << 4, /* its message names the zone */
 	CAUSE_LOGS_RECORD = 1 << 5, /* its message names the denied record */
 	CAUSE_LOGS_TIME = 1 << 6, /* its message has the Time Signed */
-	CAUSE_LOGS_RCODE = 1 << 7 /* its message has the targets' RCODE */
+	CAUSE_LOGS_RCODE = 1 << 7, /* its message has the targets' RCODE */
+	CAUSE_OUTAGE = 1 << 8 /* its remedy ends with the outage */
 };
 
 /* Client-side counters. They also serve as the result codes of a request. For
@@ -102,20 +103,20 @@ enum cause_flag {
 	    "update not applied (its prerequisites are not met)") \
 	X(TARGET_REJECTED, "target_rejected", UPDATE_ERRORS, CAUSE_LOGS_RCODE, \
 	    "update rejected by the name server; see its log") \
-	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, 0, \
-	    "update failed (too few name servers have confirmed it); " \
+	X(UNCONFIRMED, "unconfirmed", UPDATE_ERRORS, CAUSE_OUTAGE, \
+	    "update failed (too few name servers confirmed it); " \
 	    "run \"ddns-muxctl probe\"") \
 	X(ZONE_FAILING, "zone_failing", UPDATE_ERRORS, CAUSE_LOGS_ZONE, \
 	    "SERVFAIL (this zone keeps failing while others work); run " \
 	    "\"ddns-muxctl probe\"") \
 	X(TARGET_SLOW, "target_slow", UPDATE_ERRORS, 0, \
-	    "update failed (no response in time); check the latency of the " \
-	    "name servers") \
-	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, 0, \
-	    "update not forwarded (a name server is down); to continue " \
+	    "update failed (no response in time); if the name servers are " \
+	    "slow, raise timeout_ms") \
+	X(TARGET_DOWN, "target_down", UPDATE_ERRORS, CAUSE_OUTAGE, \
+	    "update not forwarded (a name server was down); to continue " \
 	    "without it, run \"ddns-muxctl disable TARGET\"") \
-	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, 0, \
-	    "update not forwarded (too few name servers respond); run " \
+	X(TOO_FEW_TARGETS, "too_few_targets", UPDATE_ERRORS, CAUSE_OUTAGE, \
+	    "update not forwarded (too few name servers responded); run " \
 	    "\"ddns-muxctl probe\"") \
 	X(EXPIRED, "expired", UPDATE_ERRORS, 0, \
 	    "update failed (timed out in the queue); check the latency of " \
@@ -123,10 +124,10 @@ enum cause_flag {
 	X(LATE_RESPONSE, "late_response", UPDATE_ERRORS, 0, \
 	    "response sent after the client had timed out twice; raise Kea's " \
 	    "dns-server-timeout") \
-	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, 0, \
-	    "update failed (too few name servers that are up have the " \
+	X(SYNC_STALE, "sync_stale", UPDATE_ERRORS, CAUSE_OUTAGE, \
+	    "update failed (too few reachable name servers had the " \
 	    "latest change of this name); run \"ddns-muxctl probe\"") \
-	X(SYNC_UNMARKED, "sync_unmarked", UPDATE_ERRORS, 0, \
+	X(SYNC_UNMARKED, "sync_unmarked", UPDATE_ERRORS, CAUSE_OUTAGE, \
 	    "update failed (a zone without bookkeeping records needs all " \
 	    "name servers); run \"ddns-muxctl probe\"") \
 	X(SYNC_CONTENTION, "sync_contention", UPDATE_ERRORS, 0, \
@@ -159,8 +160,9 @@ enum cause_flag {
 	X(INFLIGHT_LIMIT, "inflight_limit", DROPPED, CAUSE_AUTHENTICATED, \
 	    "update dropped (too many in flight); check the latency of the " \
 	    "name servers") \
-	X(TARGETS_DISABLED, "targets_disabled", DROPPED, CAUSE_AUTHENTICATED, \
-	    "update dropped (every target of this zone is disabled); " \
+	X(TARGETS_DISABLED, "targets_disabled", DROPPED, \
+	    CAUSE_AUTHENTICATED | CAUSE_OUTAGE, \
+	    "update dropped (every target of this zone was disabled); " \
 	    "run \"ddns-muxctl enable TARGET\"") \
 	X(CRYPTO_ERROR, "crypto_error", DROPPED, 0, \
 	    "request dropped (HMAC computation failed)") \
@@ -491,6 +493,10 @@ const char *counters_name(enum counter counter);
 
 /* Returns the static log text of a counter, or NULL if it is not logged. */
 const char *counters_message(enum counter counter);
+
+/* Removes the remedy from a text that ends with the message of a past failure,
+ * if its cause is a CAUSE_OUTAGE. The status advises on current outages. */
+void counters_trim_remedy(enum counter cause, char *text);
 
 /* Returns the name of a target counter, a static string. */
 const char *counters_target_name(enum target_counter counter);

@@ -131,6 +131,7 @@ problem_list_add(struct problem_list *list, const struct stats_frame *frame,
 		added.key = conf->clients[problem.key].tsig.name;
 	sbuf_init(&reason, added.reason, sizeof(added.reason));
 	problem_add_reason(&reason, &problem, conf);
+	counters_trim_remedy(problem.cause, added.reason);
 
 	replaced = find_replaced(list, &added);
 	old = &list->entries[replaced];

@@ -5,6 +5,7 @@
 
 #include "lib/base/age.h"
 #include "lib/base/mono.h"
+#include "lib/base/sbuf.h"
 #include "lib/dns/text.h"
 
 #define KEYS_LISTED_MAX 8
@@ -79,17 +80,19 @@ unix_time_s(uint64_t at_us)
 	return wall_s() - (now_us - mono_min(at_us, now_us)) / 1000000;
 }
 
-/* Returns the cause of an error and its remedy. */
+/* Returns the cause of an error, and any remedy that still applies. */
 static const char *
 error_text(const struct key_error *error, char text[ERROR_TEXT_MAX])
 {
 	enum counter cause = (enum counter)error->cause;
+	const char *message = counters_message(cause);
+	struct sbuf out;
 
-	if (!counters_has(cause, CAUSE_LOGS_RCODE))
-		return counters_message(cause) != NULL ? counters_message(cause)
-						       : counters_name(cause);
-	snprintf(text, ERROR_TEXT_MAX, "%s: %s", rcode_text(error->rcode),
-	    counters_message(cause));
+	sbuf_init(&out, text, ERROR_TEXT_MAX);
+	if (counters_has(cause, CAUSE_LOGS_RCODE))
+		sbuf_addf(&out, "%s: ", rcode_text(error->rcode));
+	sbuf_add(&out, message != NULL ? message : counters_name(cause));
+	counters_trim_remedy(cause, text);
 	return text;
 }
 

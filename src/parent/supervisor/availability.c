@@ -265,9 +265,11 @@ availability_add_cause(struct sbuf *text, const struct conf *conf,
 	    [OBSTACLE_ABSENT] = "does not have the zone",
 	    [OBSTACLE_REFUSING] = "refuses updates",
 	    [OBSTACLE_OUTDATED] = "may be out of date"};
+	const struct conf_client *key = &conf->clients[blocked->key];
+	target_set enabled = select_enabled(blocked);
+	target_set down = select_targets(blocked, OBSTACLE_DOWN);
 	unsigned required = conf_confirmations(
-	    route_strategy(conf, &conf->clients[blocked->key]),
-	    targets_count(select_enabled(blocked)));
+	    route_strategy(conf, key), targets_count(enabled));
 	enum obstacle obstacle;
 
 	if (!blocked->has_worker) {
@@ -283,4 +285,9 @@ availability_add_cause(struct sbuf *text, const struct conf *conf,
 	else
 		sbuf_addf(text,
 		    "and require_confirmation needs %u name servers", required);
+	if (route_can_confirm(conf, key, targets_without(enabled, down),
+		select_targets(blocked, OBSTACLE_NONE)))
+		sbuf_addf(text,
+		    "; to continue with fewer, run \"ddns-muxctl disable %s\"",
+		    conf->targets[targets_first(down)].name);
 }

@@ -57,7 +57,7 @@ void availability_report(struct generation *generation, uint64_t now_us);
 /* Returns whether some zone is blocked, and no key can update any zone. */
 bool availability_is_down(const struct availability *availability);
 /* Appends to text why a zone is blocked, as in "ns1 is down, and there is no
- * other name server". */
+ * other name server". Advises "disable" if that would let updates continue. */
 void availability_add_cause(struct sbuf *text, const struct conf *conf,
     const struct blocked_zone *blocked);
 

@@ -43,18 +43,28 @@ publish_unmarked(
 	return true;
 }
 
-/* Returns why a copy that is older than the floor is behind. */
-static const char *
-outdated_text(const struct plan *plan, size_t t)
+/* Adds why a copy that is older than the floor is behind. */
+static void
+describe_outdated(const struct publish *publish, size_t t, struct sbuf *reason)
 {
+	const struct plan *plan = publish->plan;
+	size_t unread =
+	    targets_first(targets_without(plan->enabled, plan->read));
+
 	if (!plan_is_outdated(plan, t))
-		return "older than a disabled name server; enable that server";
-	if (plan->is_comparable)
-		return "being refilled";
-	if (!marker_exists(&plan->known))
-		return "a zone without bookkeeping records needs all name "
-		       "servers; start the others";
-	return "updates fail until the other name servers are up; start them";
+		sbuf_add(reason,
+		    "older than a disabled name server; enable that server");
+	else if (plan->is_comparable)
+		sbuf_add(reason, "being refilled");
+	else if (!marker_exists(&plan->known) && unread != TARGET_NONE)
+		sbuf_addf(reason,
+		    "a zone without bookkeeping records needs all name "
+		    "servers; to continue with fewer, run \"ddns-muxctl "
+		    "disable %s\"",
+		    publish->conf->targets[unread].name);
+	else
+		sbuf_add(reason, "updates fail until the other name servers "
+				 "are up; start them");
 }
 
 /*
@@ -291,9 +301,14 @@ publish_behind(const struct publish *publish, size_t target)
 	/* Keep "failed", which unlike "behind" calls for an operator. */
 	if (status->state == SYNC_FAILED)
 		return;
-	if (plan_is_outdated(publish->plan, target))
-		strlcpy(status->reason, outdated_text(publish->plan, target),
-		    sizeof(status->reason));
+	if (plan_is_outdated(publish->plan, target)) {
+		char buf[SYNC_REASON_SIZE];
+		struct sbuf reason;
+
+		sbuf_init(&reason, buf, sizeof(buf));
+		describe_outdated(publish, target, &reason);
+		strlcpy(status->reason, buf, sizeof(status->reason));
+	}
 	status->state = SYNC_BEHIND;
 }
 
@@ -351,7 +366,7 @@ publish_state(
 		prefix = "conflict: ";
 		describe_conflict(publish, target, &reason);
 	} else if (plan_is_outdated(publish->plan, target) || is_below_floor) {
-		sbuf_add(&reason, outdated_text(publish->plan, target));
+		describe_outdated(publish, target, &reason);
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
 		/* Keep the whole text while the other side is down. */
 		is_repeated = true;

@@ -311,7 +311,7 @@ def test_status_is_down_with_all_targets_disabled(controlled):
     assert "state      down" in daemon.ctl("status", status=2)
     with daemon.udp_client() as client:
         assert client.exchange_now(update()) is None
-    daemon.wait_log("every target of this zone is disabled")
+    daemon.wait_log("every target of this zone was disabled")
 
 
 def target_states(daemon):

@@ -70,7 +70,22 @@ def test_outage_that_has_ended_is_only_a_recent_problem(rig, fault):
         for name in "laptop", "phone":
             assert daemon.send(*claim(name, name)) == "SERVFAIL"
         check(daemon, "down")
-    assert "recent problems" in check(daemon, "OK")
+    text = check(daemon, "OK")
+    assert "recent problems" in text and "ddns-muxctl" not in text
+
+
+def test_advice_ends_with_the_outage(rig):
+    daemon, _, server = rig.quick_start("knot", "knot",
+                                        require_confirmation="all")
+    with daemon.without(server, fault="refused"):
+        advice = re.search('"ddns-muxctl (disable.*?)"', check(daemon, "down"))
+        daemon.ctl(*advice[1].split())
+        check(daemon, "degraded")
+        daemon.ctl("enable", server.name)
+        check(daemon, "down")
+        assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
+    for text in check(daemon, "OK"), daemon.ctl("lookup", "laptop", status=1):
+        assert "a name server was down" in text and "disable" not in text
 
 
 def test_reload_that_changes_nothing_changes_no_status(rig):
@@ -197,8 +212,9 @@ def test_zone_that_was_never_synced_needs_all_servers(rig):
     daemon = Daemon(rig, **QUICK_START)
     daemon.links[down].cut("refused")
     rig.stack.enter_context(daemon)
-    assert "needs all name servers" in check(daemon, "down")
-    daemon.ctl("disable", down.name)
+    advice = re.search('needs all name servers; [^"]*"ddns-muxctl (.*?)"',
+                       check(daemon, "down"))
+    daemon.ctl(*advice[1].split())
     check(daemon, "degraded")
 
 

@@ -117,7 +117,7 @@ def test_too_few_servers(site):
     second.start("pdns")
     site.wait_log("target pdns-2: up again")
     assert site.lease(client="thief", **one) == "ADD_FAILED"
-    expect(site, "too few name servers that are up have the latest change")
+    expect(site, "too few reachable name servers had the latest change")
     assert site.lease() == "ADD_SUCCEEDED"
 
     site.change(MUX_CONF, setting('require_confirmation = "all";'))

@@ -19,6 +19,8 @@
 #define NEEDS_ONE "and there is no other name server"
 #define NEEDS_TWO "and require_confirmation needs 2 name servers"
 #define NEEDS_THREE "and require_confirmation needs 3 name servers"
+#define DISABLE(name) \
+	"; to continue with fewer, run \"ddns-muxctl disable " name "\""
 
 /* Sets of targets. */
 enum { NS1 = 1 << 0, NS2 = 1 << 1, NS3 = 1 << 2, ALL = NS1 | NS2 | NS3 };
@@ -53,7 +55,8 @@ static const struct pair_row {
     {"last report of a dead worker", .is_worker_dead = true, .down = NS1,
 	.cause = NO_WORKER},
 
-    {"one is down", .down = NS2, .cause = "ns2 is down, " NEEDS_THREE},
+    {"one is down", .down = NS2,
+	.cause = "ns2 is down, " NEEDS_THREE DISABLE("ns2")},
     {"one suffices", ANY_ONE, .down = NS1 | NS2},
     {"all are down", ANY_ONE, .down = ALL,
 	.cause = "ns1 is down, ns2 is down, ns3 is down, " NEEDS_ONE},
@@ -68,13 +71,15 @@ static const struct pair_row {
     {"disabled does not confirm", ANY_TWO, .disabled = NS1 | NS2,
 	.cause = "ns1 is disabled, ns2 is disabled, " NEEDS_TWO},
     {"disabled hides other causes", .disabled = NS1, .down = NS1 | NS2,
-	.refusing = NS1, .cause = "ns1 is disabled, ns2 is down, " NEEDS_TWO},
+	.refusing = NS1,
+	.cause = "ns1 is disabled, ns2 is down, " NEEDS_TWO DISABLE("ns2")},
 
     {"no zone", .absent = NS1,
 	.cause = "ns1 does not have the zone, " NEEDS_THREE},
     {"refusal", .refusing = NS1, .cause = "ns1 refuses updates, " NEEDS_THREE},
     {"down hides other causes", .down = NS1 | NS2, .absent = NS1,
-	.refusing = NS2, .cause = "ns1 is down, ns2 is down, " NEEDS_THREE},
+	.refusing = NS2,
+	.cause = "ns1 is down, ns2 is down, " NEEDS_THREE DISABLE("ns1")},
 
     {"synced", .is_synced = true},
     {"one is restored", .is_synced = true, .restored = NS1,
