@@ -1,6 +1,13 @@
 # SPDX-License-Identifier: ISC
 # Prometheus alerting rules for ddns-mux; see doc/MONITORING.md 3.
 # An alert is critical only if clients are not served.
+#
+# These reasons of the error counters are harmless, and raise no alert:
+#   clients compete for names: name_taken prerequisite_failed
+#   the update succeeds: duplicate partially_applied hint_dropped
+#   stray packets: short_message not_request invalid_source rate_limited
+#   requests that anyone can send: malformed bad_edns bad_opcode bad_qtype
+#   queries and transfers: not_served query_failed query_limit transfer_limit
 groups:
   - name: ddns-mux
     rules:
@@ -118,6 +125,24 @@ groups:
             clients of ddns-mux on {{ $labels.instance }} get no response
             because too few targets confirm their updates
 
+      - alert: DdnsMuxUpdatesFailed
+        expr: |
+          increase(ddns_mux_update_errors_total{
+            reason=~"target_.*|too_few_targets|.*unconfirmed|zone_failing"
+          }[10m]) > 0
+          or increase(ddns_mux_update_errors_total{
+            reason=~"sync_.*|audit_.*|expired|late_response"
+          }[10m]) > 0
+          or increase(ddns_mux_dropped_total{
+            reason=~"targets_disabled|.*replay.*|crypto_error|send_failed"
+          }[10m]) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            updates through {{ $labels.instance }} have failed
+            ({{ $labels.reason }}); see "ddns-muxctl status"
+
       # State 1 is "in sync". A repair normally takes seconds.
       - alert: DdnsMuxZoneNotInSync
         expr: ddns_mux_zone_state != 1
@@ -139,6 +164,16 @@ groups:
             zone {{ $labels.zone }} has conflicts on target
             {{ $labels.target }}; resolve them with "ddns-muxctl sync"
 
+      - alert: DdnsMuxZoneDnssec
+        expr: ddns_mux_zone_dnssec_warning == 1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            DNSSEC validation of zone {{ $labels.zone }} can fail on target
+            {{ $labels.target }}; see "ddns-muxctl status"
+
       - alert: DdnsMuxRcodeMismatch
         expr: |
           increase(ddns_mux_update_errors_total{reason="rcode_mismatch"}[1h])
@@ -153,6 +188,12 @@ groups:
           increase(ddns_mux_rejected_total{
             reason=~"no_tsig|bad_(key|sig|time|trunc)|.*_denied|unknown_zone"
           }[10m]) > 0
+          or increase(ddns_mux_rejected_total{
+            reason=~"leases_only|type_unchecked|record_limit|sync_reserved"
+          }[10m]) > 0
+          or increase(ddns_mux_rejected_total{
+            reason=~"bad_record|tc_bit_set|out_of_zone|soa_prerequisite|.*_name"
+          }[10m]) > 0
         labels:
           severity: warning
         annotations:
@@ -162,7 +203,8 @@ groups:
 
       - alert: DdnsMuxOverload
         expr: |
-          increase(ddns_mux_dropped_total{reason="inflight_limit"}[10m]) > 0
+          increase(ddns_mux_dropped_total{
+            reason=~"inflight_limit|relay_failed"}[10m]) > 0
           or increase(ddns_mux_target_errors_total{reason="overloaded"}[10m])
           > 0
         labels:

@@ -83,6 +83,9 @@ struct family {
 	    "Names pending repair or in conflict on the target.") \
 	X(ZONE_REPAIRED, "zone_repaired_total", COUNTER, NULL, \
 	    "Names repaired on the target.") \
+	X(ZONE_DNSSEC, "zone_dnssec_warning", GAUGE, NULL, \
+	    "Whether the target is named in a warning about the zone's " \
+	    "DNSSEC keys or signatures.") \
 	X(ZONE_VERIFIED, "zone_verified_timestamp_seconds", GAUGE, NULL, \
 	    "Unix time at which the zone was last verified to be in sync on " \
 	    "the target, or 0.")
@@ -167,6 +170,7 @@ static const struct metric zone_metrics[] = {
     METRIC(metrics_zone, pending, "pending", ZONE_NAMES),
     METRIC(metrics_zone, conflicts, "conflicts", ZONE_NAMES),
     METRIC(metrics_zone, repaired, "repaired", ZONE_REPAIRED),
+    METRIC(metrics_zone, has_warning, "dnssec_warning", ZONE_DNSSEC),
     METRIC(
 	metrics_zone, verified_s, "verified_timestamp_seconds", ZONE_VERIFIED),
 };

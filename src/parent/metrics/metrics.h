@@ -23,6 +23,7 @@ struct metrics_zone {
 	uint64_t missed_updates; /* since the last comparison */
 	uint64_t verified_s; /* Unix time when last found in sync, or 0 */
 	uint64_t pass_us; /* start of the last pass (mono_us), or 0 */
+	uint64_t has_warning; /* 1 if warning is not empty */
 	bool has_edit_right; /* see struct sync_status */
 	char reason[768], warning[SIGNING_TEXT_SIZE]; /* printable ASCII */
 };

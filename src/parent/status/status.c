@@ -211,9 +211,8 @@ describe_limits(FILE *out, const struct status *status,
 	}
 }
 
-/* Shows only the first zone's warning, since one server can cause hundreds. */
-static void
-describe_warning(FILE *out, const struct generation *generation,
+void
+status_describe_warning(FILE *out, const struct generation *generation,
     void (*line)(FILE *out, const char *label, const char *text))
 {
 	char text[sizeof("zone : ") + NAME_TEXT_MAX + SIGNING_TEXT_SIZE];
@@ -223,7 +222,7 @@ describe_warning(FILE *out, const struct generation *generation,
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 
-		if (synced->warning[0] == '\0')
+		if (synced->has_warning == 0)
 			continue;
 		snprintf(text, sizeof(text), "zone %s: %s",
 		    name_text(synced->name, name), synced->warning);
@@ -239,7 +238,6 @@ status_describe_daemon(FILE *out, const struct status *status,
 {
 	char age[AGE_TEXT_MAX], text[200];
 
-	describe_warning(out, supervisor->current, line);
 	snprintf(text, sizeof(text), "%zu of %u, %llu restart%s",
 	    status->workers, supervisor->current->conf->workers,
 	    (unsigned long long)supervisor->restarts,
@@ -466,6 +464,7 @@ status_print(FILE *out, const struct supervisor *supervisor,
 	print_line(out, "state", daemon_states[status.state]);
 	status_describe_reasons(
 	    out, &status, supervisor, is_full, print_reason);
+	status_describe_warning(out, supervisor->current, print_line);
 	status_describe_daemon(out, &status, supervisor, print_line);
 	print_table(out, supervisor, is_full);
 	fputc('\n', out);

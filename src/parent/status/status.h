@@ -59,8 +59,11 @@ void status_read(struct status *status, const struct supervisor *supervisor,
 void status_describe_reasons(FILE *out, const struct status *status,
     const struct supervisor *supervisor, bool is_full,
     void (*print)(FILE *out, const char *text));
-/* Calls line() with a label and a text for any warning, the workers and the
- * counters. */
+/* Calls line() with a label and the DNSSEC warning of the first zone that has
+ * one. The others are left out, since one server can cause hundreds. */
+void status_describe_warning(FILE *out, const struct generation *generation,
+    void (*line)(FILE *out, const char *label, const char *text));
+/* Calls line() with a label and a text for the workers and the counters. */
 void status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));

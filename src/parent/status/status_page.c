@@ -65,8 +65,9 @@ static const char style[] =
     ".s1 { color: var(--ok); fill: var(--ok) }\n"
     ".s2, .degraded .s3 { color: var(--warn); fill: var(--warn) }\n"
     ".s3 { color: var(--refusing); fill: var(--refusing) }\n"
-    "#stale { margin-bottom: .5rem; padding: .5rem 1rem; font-weight: 600;\n"
-    "  background: var(--bad); color: var(--page) }\n"
+    "#stale, .notice { margin-bottom: .5rem; padding: .5rem 1rem;\n"
+    "  font-weight: 600; background: var(--bad); color: var(--page) }\n"
+    ".notice { background: var(--warn) }\n"
     "#stale:not([hidden]) ~ * { opacity: .55; filter: grayscale(1) }\n"
     ".s4 { color: var(--bad); fill: var(--bad) }\n"
     ".c1 { color: #2f7fd8 } .c2 { color: #d9730d } .c3 { color: #a05fd0 }\n"
@@ -179,6 +180,14 @@ put_line(FILE *out, const char *label, const char *text)
 	fprintf(out, "<dt>%s</dt><dd>", label);
 	put_escaped(out, text);
 	fputs("</dd>\n", out);
+}
+
+static void
+put_notice(FILE *out, const char *label, const char *text)
+{
+	fprintf(out, "<p class='notice'>%s: ", label);
+	put_escaped(out, text);
+	fputs("</p>\n", out);
 }
 
 static void
@@ -360,6 +369,7 @@ status_page_print(FILE *out, const struct status_page *page,
 	char age[AGE_TEXT_MAX];
 
 	put_header(out, page, status->state);
+	status_describe_warning(out, supervisor->current, put_notice);
 	fputs("<div class='reasons'>", out);
 	status_describe_reasons(out, status, supervisor, false, put_paragraph);
 	fputs("</div>\n<main>", out);

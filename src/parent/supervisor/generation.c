@@ -119,6 +119,7 @@ generation_read_zones(struct generation *generation)
 		    synced->reason, status->reason, sizeof(synced->reason));
 		copy_text(
 		    synced->warning, status->warning, sizeof(synced->warning));
+		synced->has_warning = synced->warning[0] != '\0';
 	}
 }
 

@@ -26,7 +26,7 @@ MTIME = ('node_textfile_mtime_seconds{file="/var/lib/prometheus/'
          'node-exporter/ddns-mux.prom",instance="kea:9100"}')
 SAMPLE = re.compile(r"(\w+)(?:\{(.*)\})? (\S+)")
 BEHIND = "DdnsMuxZoneNotInSync"  # has the longest "for" duration
-CONFLICT = "DdnsMuxZoneConflict"
+CONFLICT, DNSSEC = "DdnsMuxZoneConflict", "DdnsMuxZoneDnssec"
 KEY_FAILING, NO_TARGET = "DdnsMuxKeyFailing", "DdnsMuxNoTarget"
 UNKNOWN_KEY = Key("unknown.", bytes(32))
 
@@ -183,7 +183,7 @@ def test_each_alert_fires(start, targets, tmp_path):
         ([*steps(before, healthy, faulty), written],
          [fires(9, ()), fires(15, ()), fires(74, ()),
           fires(83, ALERTS - {"DdnsMuxDown", KEY_FAILING, NO_TARGET, BEHIND,
-                              CONFLICT}, "warning")]),
+                              CONFLICT, DNSSEC}, "warning")]),
         ([*steps(before, healthy, healthy), left],
          [fires(80, ()), fires(89, {"DdnsMuxDown"})]),
         ([removed], [fires(69, ()), fires(72, {"DdnsMuxDown"}),
@@ -226,6 +226,40 @@ def test_zone_alerts_fire(synced, pair, tmp_path):
     faulty = counted(daemon, conflict=2)
     evaluate(tmp_path, (steps(healthy, healthy, faulty), [
         fires(74, ()), fires(83, {CONFLICT}), fires(89, {CONFLICT, BEHIND})]))
+
+
+def error_counters(found):
+    """Returns {series: (family, reason)} for the counters of failed requests,
+    except those that the file of rules lists as harmless."""
+    harmless = " ".join(re.findall(r"(?m)^#   .*: (.*)",
+                                   RULES.read_text())).split()
+    counters = {series: match.groups() for series in found if (
+        match := re.match(r"(ddns_mux_(?:rejected|dropped|update_errors)_total)"
+                          r'{reason="(\w+)"', series))}
+    assert set(harmless) < {reason for _, reason in counters.values()}
+    return {series: counter for series, counter in counters.items()
+            if counter[1] not in harmless}
+
+
+def test_every_error_counter_has_a_rule_or_is_harmless(synced, pair):
+    selectors = re.findall(r'(\w+){\s*reason=~?"(.*?)"', RULES.read_text())
+    assert [reason for family, reason
+            in error_counters(samples(synced(pair))).values()
+            if not any(family == selected and re.fullmatch(pattern, reason)
+                       for selected, pattern in selectors)] == []
+
+
+@pytest.mark.large_package
+def test_each_error_counter_or_dnssec_warning_fires(synced, pair, tmp_path):
+    found = samples(synced(pair))
+    any_alert = {"expr": 'group(ALERTS{alertstate="firing"})',
+                 "eval_time": "9m",
+                 "exp_samples": [{"labels": "{}", "value": 1}]}
+    warning = next(series for series in found if "dnssec_warning" in series)
+    evaluate(tmp_path,
+             ([{"series": warning, "values": "1+0x9"}], [fires(9, {DNSSEC})]),
+             *(([{"series": series, "values": "0+9x9"}], [any_alert])
+               for series in error_counters(found)))
 
 
 def test_rules_and_dashboard_use_existing_metrics(synced, pair):

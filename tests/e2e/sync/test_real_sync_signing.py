@@ -21,6 +21,9 @@ def expect_warnings(daemon, *expected):
         daemon.wait()
         return warnings(daemon, "status")
     eventually(after_pass, list(expected))  # BIND signs after its start
+    gauges = re.findall(r"ddns_mux_zone_dnssec_warning{.*} (\d)",
+                        daemon.ctl("stats", "--prometheus"))
+    assert max(gauges) == str(len(expected))
     for operands in [], *([s.name, FORWARD] for s in daemon.rig.servers):
         assert warnings(daemon, "probe", *operands) == list(expected)
 
@@ -81,6 +84,13 @@ def test_warning_ends_with_separate_keys_that_both_publish(rig):
     eventually(lambda: daemon.status(one)["warning"], "")
     assert serial(one) == before
     expect_warnings(daemon)
+
+
+def test_warning_is_a_notice_at_the_top_of_the_page(rig, tmp_path):
+    page = tmp_path / "index.html"
+    _, one, two = rig.start("signed-bind", "signed-bind", status_page=str(page))
+    eventually(lambda: re.findall(f"</header>\n<p class='notice'>{WARNING}",
+                                  page.read_text()), [lacks(one, two)])
 
 
 def test_warning_outlasts_a_reload_and_an_outage_until_disable(rig):
