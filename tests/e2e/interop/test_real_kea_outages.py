@@ -18,7 +18,7 @@ from relay import Link
 from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
                      free_port, name_change, random_key, send_update,
                      wait_until)
-from sync_rig import KEY, PowerDNS, RndcBind, data
+from sync_rig import KEY, PowerDNS, RndcBind, data, eventually
 
 BRANCH, REVERSE = "example.com.", "10.in-addr.arpa."
 ZONES = [FORWARD, BRANCH, REVERSE]
@@ -34,7 +34,7 @@ SYNCED = {"require_confirmation": "available", "sync_zones": ZONES}
 PLAIN = {"require_confirmation": "all"}
 SEPARATE = [FORWARD, REVERSE], [BRANCH]  # the zones of two servers
 
-Loss = collections.namedtuple("Loss", "healthy broken delay_s")
+Loss = collections.namedtuple("Loss", "broken delay_s")
 
 
 class Site:
@@ -298,7 +298,8 @@ def staggered_return(site, seconds):
 def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
     """Sends a burst of leases to the broken zone, and then leases to both."""
     def measure(one, has_daemon):
-        """Returns the hosts lost in each zone, and the healthy one's delay."""
+        """Returns the hosts lost in the broken zone, and the delay in the
+        healthy one, which must lose none."""
         one.add_servers(kind, zones)
         if fault == server_drops:
             one.add_links()
@@ -322,8 +323,9 @@ def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
         results = one.kea.results()
         if not has_daemon:
             del one.servers[1:]  # Kea has not updated them
-        return Loss(len(healthy & one.find_wrong([FORWARD, REVERSE])),
-                    sum(results[dhcid(*host[:2])] == ["ADD_FAILED"]
+        # With "available", Kea's response can precede a slower server's write.
+        eventually(lambda: healthy & one.find_wrong([FORWARD, REVERSE]), set())
+        return Loss(sum(results[dhcid(*host[:2])] == ["ADD_FAILED"]
                         for host in set(one.sent) - healthy),
                     round(max(one.delays[host] for host in healthy), 1))
 
@@ -331,7 +333,6 @@ def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
         ours, control = pool.map(
             measure, [site, Site(site.stack, site.directory / "c")],
             [True, False])
-    assert ours.healthy == control.healthy == 0, (ours, control)
     assert ours.delay_s < CONFINED_S, (ours, control)
     # doc/HOW-IT-WORKS.md 3: a new zone needs all name servers.
     assert (ours.broken > control.broken) == (fault == zone_added_during_outage)
