@@ -227,12 +227,11 @@ explain_edit_right(const struct plan *plan)
 {
 	size_t t;
 
-	if (plan->edits->right == RIGHT_HELD ||
-	    plan->edits->right == RIGHT_DELAYED)
+	if (plan->edits->right == RIGHT_HELD)
 		return NULL;
-	if (plan->edits->right == RIGHT_CONTESTED)
+	if (plan->edits->right == RIGHT_TAKEN)
 		return "because another server claims to be the edit source; "
-		       "check sync_edits_from on each host";
+		       "check sync_edits_from on each host, then reload";
 	TARGETS_FOREACH (t, plan->read) {
 		if (plan->findings[t].conflicts > 0)
 			return "until all conflicts are resolved";

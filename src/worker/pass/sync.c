@@ -201,13 +201,14 @@ omit_pass(struct sync_zone *zone, uint64_t start_us)
 	size_t t;
 
 	schedule_omit_pass(&zone->schedule, start_us);
+	/* A source is in sync only if it has the right to edit. */
+	zone->memory.edits.was_held = source != TARGET_NONE;
 	TARGETS_FOREACH (t, zone->targets) {
 		if (zone->status[t].state != SYNC_IN_SYNC)
 			log_info(
 			    "zone %s: target %s: in sync, as it is unchanged",
 			    name_text(zone->name, zone_text),
 			    zone->sync->conf->targets[t].name);
-		/* A source is in sync only if it has the right to edit. */
 		zone->status[t].has_edit_right = t == source;
 		zone->status[t].state = SYNC_IN_SYNC;
 		/*

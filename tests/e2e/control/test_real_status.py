@@ -190,7 +190,9 @@ def test_edit_source_is_shown(rig, tmp_path):
         other.edit("add printer 60 A 192.0.2.9")
     daemon.wait()
     daemon.wait_log("warning: .*printer.*undone")
-    with daemon.without(other):  # the right moves only after a comparison
+    with daemon.without(other):
+        for zone in FORWARD, REVERSE4:  # a conflict delays the move
+            source.edit("add note 60 TXT pending", zone=zone)
         daemon.reload(sync_edits_from=other.name)
     source, other = other, source
     check("knot-2 is the edit source, but its edits are not being", False)

@@ -154,7 +154,6 @@ class Adoption:
             "3.2", lambda: self.do(*guide.section("ADOPTING 5.2")))
 
     def promote_knot(self):
-        self.wait_for_leases(NS2)  # and for the last edit by hand
         self.repeat_for_ns2("3.3", lambda: self.site.edit(
             KNOT_CONF, lambda old: old.replace(
                 lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2"))
@@ -188,7 +187,9 @@ class Adoption:
         self.do(NS2_ENTRY)
 
     def add_ns2(self):
-        """Takes step 3 of MAINTENANCE 1.2, while ns2 lacks leases."""
+        """Takes step 3 of MAINTENANCE 1.2, while ns2 lacks leases and an
+        edit."""
+        self.write_directly("missed")
         self.wait_for_leases(NS3)
         self.do(NS2_RELOAD)
         self.check_adopted()
@@ -273,7 +274,6 @@ def test_powerdns_site_keeps_working(empty_site):
     with adopting(site) as adoption:
         adoption.switch("3.1")
         adoption.list_ns2()
-        adoption.wait_for_leases(NS2)  # and for the last edit by hand
         adoption.follow("5.1")
         adoption.add_ns2()
         adoption.follow("6.1", "6.2")

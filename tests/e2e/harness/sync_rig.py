@@ -35,6 +35,7 @@ DNSSEC_TYPES = {"RRSIG", "NSEC", "NSEC3", "NSEC3PARAM", "DNSKEY", "CDS",
 HOUR_S = 3600
 DAY_S = 24 * HOUR_S  # between checkpoints
 POLL_S = 5  # how often ddns-mux reads the serial and the marker
+FLAG_REMOVALS = 3  # of a stray flag, after which a mux gives up
 ADMIN_HOST = "127.0.0.2"  # for a server's HTTP API or control channel
 # README's quick start, which leaves the timeouts at their defaults.
 QUICK_START = {"sync_zones": [FORWARD, REVERSE4], "client_deadline_ms": 400}
@@ -529,6 +530,15 @@ class Rig:
             assert found == expected, (
                 f"{server.name} is missing {sorted(expected - found)[:20]} "
                 f"and has {sorted(found - expected)[:20]}")
+
+    def assert_writes_end(self, *daemons):
+        """The muxes may change the zone for some turns, and then no more."""
+        def compare_in_turn(turns):
+            for daemon in daemons * turns:
+                daemon.run_pass()
+        compare_in_turn(FLAG_REMOVALS + 1)
+        with self.unchanged(serial):
+            compare_in_turn(2)
 
     @contextlib.contextmanager
     def unchanged(self, observe=data):

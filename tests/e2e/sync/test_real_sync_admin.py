@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Ordinary administration neither stops Kea nor silently undoes an edit. The
 settings are those of README."""
+import copy
 import re
 import subprocess
 
@@ -8,13 +9,15 @@ import pytest
 
 import mux
 from servers import FORWARD, KeaD2, dhcid, name_change
-from sync_rig import (CLIENT_KEY, QUICK_START, STATIC, claim, data, eventually,
-                      fixture_rig, leases, release, serial)
+from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, STATIC, Daemon, claim,
+                      data, eventually, fixture_rig, leases, reconfigure,
+                      release, restrict_types)
 
 assert fixture_rig
 slow = pytest.mark.slow
 LEASES = STATIC + leases(150)
 REFUSED = r"with an RCODE: 5\b"  # in Kea's log
+CLAIMED = "another server claims to be the edit source"
 
 
 def hosts(numbers):
@@ -214,29 +217,76 @@ def test_old_source_is_restored_from_before_the_move(rig):
     assert_wait_tells_the_truth(rig, daemon, new)
 
 
-@pytest.mark.parametrize("turns", [1, 2, pytest.param(4, marks=slow)])
-def test_records_added_on_the_sources_of_two_muxes_both_stay(rig, turns):
-    """The muxes take that many turns to compare before the records are added.
-    Afterwards they do not fight over the right to edit."""
-    left, one, two = rig.quick_start("pdns", "pdns")
-    right = rig.daemon(**QUICK_START, sync_edits_from=two.name)
-    for daemon in (right, left, right, left)[:turns]:
-        daemon.run_pass()
-    with left.without_transfers(one, two), right.without_transfers(one, two):
-        rig.edit(one, "add printer 60 A 192.0.2.9")
-        two.edit("add scanner 60 A 192.0.2.8")
-        added = data(one), data(two)
-    for daemon in (right, left) * 2:
-        daemon.run_pass()
-    with rig.unchanged(serial):
-        for daemon in left, right:
-            daemon.run_pass()
-            assert daemon.status(one)["state"] == "conflict"
-    assert (data(one), data(two)) == added
+@pytest.mark.parametrize("kind", KINDS)
+def test_source_of_the_mux_that_was_reloaded_last_wins(rig, kind):
+    left, one, two = rig.quick_start(kind, kind)
+    left.reload()  # after which no zone needs a transfer
+    left.wait_state(one, "in sync")
+    with left.without_transfers(one, two):
+        right, *_ = rig.start(**QUICK_START, sync_edits_from=two.name)
+    rig.assert_writes_end(left, right)
+    left.wait_problem(one, CLAIMED)
+    assert "degraded" in left.ctl("status", status=1)
 
+    with left.without_transfers(one, two):
+        one.edit("add printer 60 A 192.0.2.9")
+        rig.edit(two, "add scanner 60 A 192.0.2.8")
+        rig.verify(right)
+    eventually(lambda: right.removed(one),
+               {f"printer.{FORWARD} 60 A 192.0.2.9"})
+
+    left.reload()
+    left.wait()
+    right.run_pass()
+    right.wait_problem(two, CLAIMED)
     right.reload(sync_edits_from=one.name)
-    right.sync_from(one)
-    rig.verify(right, left)
     rig.edit(one, "delete www")
     rig.verify(left, right)
-    assert not left.status(one)["reason"]
+
+
+@pytest.mark.parametrize("source", ["none", "refusing", "unreachable"])
+def test_mux_that_cannot_take_the_right_stops_trying(rig, source):
+    """It can remove the other mux's flag, which that mux then grants again."""
+    left, one, two = rig.quick_start("knot", "knot")
+    settings = {} if source == "none" else {"sync_edits_from": two.name}
+    right = Daemon(rig, **QUICK_START, **settings)
+    if source == "refusing":
+        restrict_types(two, "A", stamps=False)
+    elif source == "unreachable":
+        right.links[two].cut()
+    rig.stack.enter_context(right)
+    rig.assert_writes_end(left, right)
+    assert " edits" in str(one.axfr())
+
+
+@pytest.mark.parametrize("kind", ["bind", "knot"])
+def test_flag_on_a_server_that_refuses_updates_causes_no_writes(rig, kind):
+    """It is like a secondary that is added before its promotion."""
+    daemon, source, other = rig.quick_start(kind, kind)
+    refusing = rig.add(kind, "".join(f"{line}\n" for line in source.axfr()))
+    restrict_types(refusing, "MX", stamps=False)
+    daemon.reload(sync_zones=[FORWARD])
+    rig.assert_writes_end(daemon)
+    daemon.wait_state(source, "in sync")
+    rig.edit(source, "add printer 60 A 192.0.2.9")
+    daemon.run_pass()
+    eventually(lambda: data(other), data(rig.control))
+    reconfigure(refusing)
+    rig.converge(daemon)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_shared_database_is_reported_and_causes_no_writes(rig, kind):
+    """One server behind two links stands for two with one database."""
+    daemon, source = rig.quick_start(kind)
+    twin = copy.copy(source)
+    twin.name = "twin"
+    rig.servers.append(twin)
+    daemon.reload()
+    daemon.ctl("wait", "--timeout", "3", status=1)
+    daemon.wait_problem(source, CLAIMED)
+    rig.assert_writes_end(daemon)
+    daemon.update(*claim("pc", "one"))
+    rig.servers.remove(twin)
+    daemon.reload()
+    rig.verify(daemon)

@@ -16,6 +16,7 @@ from sync_rig import fixture_rig  # noqa: F401
 
 LEASE_INTERVAL_S = 0.1
 PLOTTER = "plotter 3600 A 192.0.2.8\n"
+PROMOTION_TRANSFERS_MAX = 10  # five passes
 each_kind = pytest.mark.parametrize("kind", KINDS)
 
 
@@ -129,13 +130,14 @@ def test_own_record_is_the_only_conflict(rig, kind):
 
 
 @each_kind
-def test_missed_edit_is_the_only_conflict(rig, kind):
+def test_promoted_secondary_gets_a_missed_edit(rig, kind):
     daemon, first = start_alone(rig, kind)
     second = add_copy(rig, kind, daemon, first)
     rig.edit(first, f"add {PLOTTER.strip()}")
-    assert_only_plotter_differs(daemon, first, second)
-    daemon.sync_from(first)
+    daemon.reload()
     rig.verify(daemon)
+    assert daemon.links[second].transfers <= PROMOTION_TRANSFERS_MAX
+    assert not daemon.log.find("warning: .*zone")
 
 
 @pytest.mark.parametrize("fault", ["refused", "silent", "no zone"])

@@ -35,7 +35,6 @@ struct copy {
 struct passes {
 	size_t source;
 	target_set uninterrupted, disabled;
-	uint64_t now_us;
 	struct diff_baseline *baseline; /* or NULL */
 	struct diff diff;
 	struct plan plan;
@@ -81,7 +80,6 @@ plan_pass(struct passes *p, const struct copy copies[COPIES])
 	    .enabled = targets_without(targets, p->disabled),
 	    .edit_source = p->source,
 	    .uninterrupted = p->uninterrupted,
-	    .start_us = p->now_us,
 	    .edits = &p->edits,
 	    .witnesses = p->witnesses};
 	memset(p->plan.in_flight_above, 0xff, sizeof(p->plan.in_flight_above));

@@ -22,8 +22,6 @@ struct step {
 	enum edit_right right;
 	target_set flagged; /* of the targets that were read */
 	bool is_edit; /* the source gets a new version */
-	uint32_t restarted; /* since the previous pass */
-	bool is_later; /* EDIT_DELAY_US have passed */
 };
 
 /* Runs a pass in which all writes succeed. */
@@ -34,8 +32,6 @@ check_step(struct passes *p, const struct step *s)
 	target_set flagged = 0;
 	size_t t;
 
-	p->uninterrupted &= ~s->restarted;
-	p->now_us += s->is_later ? EDIT_DELAY_US : 0;
 	plan_pass(p, s->copies);
 	p->uninterrupted |= plan_uninterrupted(&p->plan);
 	next = plan_markers(&p->plan, p->diff.markers, 0, 0);
@@ -74,6 +70,8 @@ test_right_is_granted_and_lost(void **state)
 	    {"no grant while the source is behind",
 		{{CURRENT, "", ""}, {CURRENT, "a50", "a1"}},
 		.right = RIGHT_NONE},
+	    {"no grant during a fill", {{FILLING, "", ""}, {CURRENT, "", ""}},
+		.right = RIGHT_NONE},
 	    {"grant", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
 		.flagged = ONLY_SOURCE},
 	    {"edit", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
@@ -97,35 +95,26 @@ static void
 test_right_is_moved(void **state)
 {
 	static const struct step steps[] = {
-	    {"taken from both", {{FLAGGED, "", "a1"}, {FLAGGED, "", ""}},
-		.right = RIGHT_REVOKED},
-	    {"the other has kept it", {{FLAGGED, "", ""}, {FLAGGED, "", ""}},
-		.right = RIGHT_REVOKED},
-	    {"the source has kept it", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
-		.right = RIGHT_REVOKED},
-	    {"granted", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
+	    {"kept beside a stray flag",
+		{{FLAGGED, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_HELD,
+		ONLY_SOURCE, .is_edit = true},
+	    {"the old source has an edit",
+		{{CURRENT, "", ""}, {FLAGGED, "", "a1"}}, .right = RIGHT_NONE},
+	    {"moved", {{CURRENT, "", ""}, {FLAGGED, "", ""}}, RIGHT_NONE,
 		.flagged = ONLY_SOURCE},
-	    {"not used at once", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
-		RIGHT_DELAYED, .flagged = ONLY_SOURCE},
 	    {"used", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
-		ONLY_SOURCE, true, .is_later = true},
+		ONLY_SOURCE, .is_edit = true},
 	    {"the old source is restored",
-		{{FLAGGED, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED,
-		ONLY_SOURCE, .restarted = 2},
-	    {"still held", {{FLAGGED, "", ""}, {CURRENT, "", ""}}, RIGHT_HELD,
-		ONLY_SOURCE, .is_later = true},
-	    {"another mux takes it", {{CURRENT, "", "a1"}, {FLAGGED, "", ""}},
-		RIGHT_CONTESTED, .flagged = 3},
-	    {"contested after a restart",
-		{{FLAGGED, "", "a1"}, {FLAGGED, "", ""}}, RIGHT_CONTESTED, 3,
-		.restarted = 3},
-	    {"contested, the other down", {{FLAGGED, "", "a1"}, DOWN},
-		RIGHT_CONTESTED, .flagged = ONLY_SOURCE},
-	    {"that daemon is corrected", {{CURRENT, "", ""}, {CURRENT, "", ""}},
+		{{FLAGGED, "", ""}, {FLAGGED, "", ""}}, RIGHT_HELD,
+		.flagged = ONLY_SOURCE},
+	    {"another mux takes it", {{CURRENT, "", ""}, {FLAGGED, "", ""}},
+		RIGHT_TAKEN, .flagged = 2},
+	    {"taken, and edited", {{CURRENT, "", "a1"}, {FLAGGED, "", ""}},
+		RIGHT_TAKEN, .flagged = 2},
+	    {"taken, the source down", {DOWN, {FLAGGED, "", ""}}, RIGHT_TAKEN,
+		.flagged = 2},
+	    {"no target has it", {{CURRENT, "", ""}, {CURRENT, "", ""}},
 		RIGHT_NONE, .flagged = ONLY_SOURCE},
-	    {"a restored flag grants the source nothing",
-		{{CURRENT, "", ""}, {FLAGGED, "", ""}}, RIGHT_REVOKED,
-		.restarted = 2},
 	};
 
 	(void)state;
@@ -397,7 +386,7 @@ test_attempts_of_a_copied_edit_expire(void **state)
 }
 
 static void
-test_attempts_expire_by_rrset_while_the_right_is_delayed(void **state)
+test_attempts_expire_by_rrset(void **state)
 {
 	static const struct copy edited[COPIES] = {
 	    {FLAGGED, "", "a2"}, {CURRENT, "", "a1"}};
@@ -410,7 +399,6 @@ test_attempts_expire_by_rrset_while_the_right_is_delayed(void **state)
 	plan_pass(&p, edited);
 	for (i = 0; i < EDIT_ATTEMPTS_MAX; i++)
 		edit_count_attempt(&p.edits, &p.plan.edit_view, p.diff.names);
-	p.edits.delayed_until_us = EDIT_DELAY_US;
 	plan_pass(&p, copied);
 	plan_pass(&p, edited);
 	assert_int_equal(p.diff.names->verdict, NAME_EDITED);
@@ -553,8 +541,7 @@ main(void)
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
 	    cmocka_unit_test(test_attempts_of_a_copied_edit_expire),
-	    cmocka_unit_test(
-		test_attempts_expire_by_rrset_while_the_right_is_delayed),
+	    cmocka_unit_test(test_attempts_expire_by_rrset),
 	    cmocka_unit_test(test_target_is_behind_on_an_edit),
 	    cmocka_unit_test(test_restored_source_is_not_uninterrupted),
 	    cmocka_unit_test(test_second_edit_waits_for_a_clash_elsewhere),

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* What a pass writes, publishes and logs when something interferes with it. */
 #include "pass_build.h"
+#include "sync/rules/edit.h"
 
 static const struct marker unmarked;
 
@@ -599,54 +600,81 @@ test_revocation_lasts_until_the_source_has_accepted_it(void **state)
 {
 	(void)state;
 	set_up(2, A);
+	x.copies[B].nadded = 20; /* a mass deletion on A */
 	x.copies[B].marker.has_edit_right = true;
-	start_worker();
 	x.script = "G.";
 	request_pass();
 	assert_int_equal(x.nwrites, 2);
+	x.copies[B].nadded = 0;
 	x.copies[B].marker.has_edit_right = false;
 	request_pass();
 	assert_int_equal(x.nwrites, 1);
+
+	/* The flag that A has now comes from another mux. */
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
 }
 
 static void
-test_revocation_outlasts_a_contest(void **state)
+test_flag_that_keeps_returning_is_left_alone(void **state)
 {
+	unsigned i;
+
 	(void)state;
 	set_up(2, A);
-	x.copies[B].nadded = 20; /* a mass deletion on A */
+	/* An old backup does not count, nor does a write that fails. */
+	x.copies[B].marker =
+	    (struct marker){.lineage = 7, .has_edit_right = true};
+	request_pass();
+	x.copies[B].marker = x.copies[A].marker;
 	x.script = "T";
 	request_pass();
-
-	/* During the contest, A gets a new marker with the flag. */
-	x.copies[B].nadded = 0;
-	x.copies[B].marker.synced += 2;
-	x.copies[B].marker.has_edit_right = true;
+	for (i = 0; i < EDIT_REMOVALS_MAX; i++) {
+		/* A marker that removes no flag does not count. */
+		x.copies[B].marker.has_edit_right = false;
+		x.copies[B].marker.nonce = 1;
+		request_pass();
+		x.copies[B].marker.has_edit_right = true;
+		x.copies[B].marker.nonce = 0;
+		request_pass();
+		assert_int_equal(x.nwrites, 1);
+	}
 	request_pass();
-	assert_int_equal(x.nwrites, 1);
+	assert_int_equal(x.nwrites, 0);
+	assert_int_equal(state_of(A), SYNC_UNVERIFIED);
+	assert_non_null(strstr(x.status[A].reason, "another server claims"));
 
-	x.copies[A].marker = x.copies[B].marker;
-	x.copies[B].marker.has_edit_right = false;
+	/* Nor does a checkpoint that keeps the flag change the count. */
+	x.copies[B].marker.nonce = 1;
 	request_pass();
-	assert_int_equal(x.nwrites, 1);
-	assert_false(x.status[A].has_edit_right);
+	x.copies[B].marker.nonce = 0;
+	request_pass();
+	assert_int_equal(x.nwrites, 0);
 }
 
 static void
-test_delayed_right_causes_passes_but_no_warning(void **state)
+test_right_is_not_taken_back_after_an_omitted_pass(void **state)
 {
 	(void)state;
 	set_up(2, A);
-	x.copies[B].marker.has_edit_right = true;
-	restart_target(B);
-	request_pass();
-	x.copies[B].marker.has_edit_right = false;
-	request_pass();
-	assert_false(x.status[A].has_edit_right);
+	start_worker();
 	assert_true(run_pass());
-	stop_b();
+	assert_int_equal(x.ntransfers, 0);
+	x.copies[A].marker.has_edit_right = false;
+	x.copies[B].marker.has_edit_right = true;
 	request_pass();
-	assert_string_equal(x.status[A].reason, "");
+	assert_int_equal(x.nwrites, 0);
+	start_worker();
+	request_pass();
+	assert_int_equal(x.nwrites, 2);
+
+	/* A mux without a source has never had the right. */
+	set_up(2, TARGET_NONE);
+	start_worker();
+	assert_true(run_pass());
+	x.copies[B].marker.has_edit_right = true;
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
 }
 
 static void
@@ -1110,8 +1138,9 @@ main(void)
 	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
 	    cmocka_unit_test(
 		test_revocation_lasts_until_the_source_has_accepted_it),
-	    cmocka_unit_test(test_revocation_outlasts_a_contest),
-	    cmocka_unit_test(test_delayed_right_causes_passes_but_no_warning),
+	    cmocka_unit_test(test_flag_that_keeps_returning_is_left_alone),
+	    cmocka_unit_test(
+		test_right_is_not_taken_back_after_an_omitted_pass),
 	    cmocka_unit_test(test_pin_on_the_source_is_no_edit),
 	    cmocka_unit_test(test_edit_is_logged_when_it_has_a_version),
 	    cmocka_unit_test(test_warnings_of_undone_edits_are_limited),
