@@ -87,7 +87,7 @@ find_at(const struct update *update, enum update_progress progress)
 	return targets;
 }
 
-/* Returns the targets that a decided update may still change. */
+/* Returns the targets that an update's write may still change. */
 static target_set
 find_unfinished(const struct update *update)
 {
@@ -101,6 +101,9 @@ find_unfinished(const struct update *update)
 static target_set
 find_written(const struct update *update)
 {
+	/* Do not spread a write that a pass is about to undo. */
+	if (!targets_is_empty(update->txn.vetoing))
+		return TARGETS_EMPTY;
 	/* A read after the write has replaced the stamps that a hint needs. */
 	return update->is_written ? update->applied : TARGETS_EMPTY;
 }
@@ -589,14 +592,24 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 		return;
 	}
 	update->targets[t].progress = PROGRESS_DONE;
+	if (targets_contain(update->txn.vetoing, t)) {
+		txn_end_veto(
+		    &update->txn, outcome, &update->fanout.outcomes[t]);
+		return;
+	}
 	fanout_store(&update->fanout, t, outcome);
 	/* No target can miss a message that has only prerequisites. */
 	if (outcome->class == OUTCOME_APPLIED &&
 	    update->req->msg.counts[MSG_UPDATE] > 0)
 		targets_add(&update->applied, t);
-	/* Report a late refusal now, since the release may take a timeout. */
+	/*
+	 * Report a late rejection now, since the release may take a timeout. It
+	 * starts no veto, which would undo an acknowledged update.
+	 */
 	if (update->state == UPDATE_DECIDED)
 		report_misses(update);
+	else if (txn_begin_veto(&update->txn, t, update->fanout.sent, outcome))
+		update->targets[t].progress = PROGRESS_TO_SEND;
 }
 
 void
@@ -772,6 +785,9 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 	case TXN_AGGREGATE:
 		decide(updater, update, fanout_rcode(&update->fanout));
 		break;
+	case TXN_UNKNOWN:
+		decide(updater, update, RCODE_SERVFAIL);
+		break;
 	case TXN_STALE:
 		reject(updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
 		break;
@@ -829,7 +845,8 @@ end_write(struct updater *updater, struct update *update)
 {
 	struct txn_results results = {.outcomes = update->fanout.outcomes,
 	    .sent = update->fanout.sent,
-	    .applied = update->applied};
+	    .applied = update->applied,
+	    .vetoing = update->txn.vetoing};
 
 	take_step(updater, update,
 	    txn_after_write(&results, update->fanout.required));
@@ -856,6 +873,10 @@ state_due_us(const struct updater *updater, struct update *update)
 		return mono_min(
 		    update->delay_end_us, queue_limit_us(updater, update));
 	case UPDATE_WRITING:
+		/* Wait for a veto, since it overrules the other results. */
+		if (targets_overlap(
+			update->txn.vetoing, find_unfinished(update)))
+			return MONO_NEVER;
 		return fanout_due_us(&update->fanout);
 	case UPDATE_DECIDED:
 		break;

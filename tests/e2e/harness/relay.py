@@ -28,11 +28,16 @@ MAX_DELAY_S = 1.5
 UDP_TIMEOUT_S = 30
 HEADER_LEN = 12
 OPCODE_UPDATE = 5
+UPCOUNT = slice(8, 10)  # in the header (RFC 2136 2.2)
 QTYPE_AXFR = b"\0\xfc"
 
 
 def is_update(request):
     return request[2] >> 3 == OPCODE_UPDATE
+
+
+def has_changes(update):
+    return any(update[UPCOUNT])
 
 
 def is_transfer(request):
@@ -366,6 +371,7 @@ class Link(Relay):
         self.transfer_gate.set()
         # Called before such a request is relayed. They may block.
         self.on_update = lambda: None
+        self.on_write = lambda: None  # an update that is not just a test
         self.on_transfer = lambda zone: None
         self.thread = threading.Thread(target=self.loop.run_forever,
                                        daemon=True)
@@ -418,6 +424,8 @@ class Link(Relay):
     def hold(self, request):
         if is_update(request):
             self.updates += 1
+            if has_changes(request):
+                return self._in_thread(self.on_update, self.on_write)
             return self._in_thread(self.on_update)
         if is_transfer(request):
             self.transfers += 1

@@ -4,9 +4,12 @@ import concurrent.futures
 import threading
 import time
 
+import pytest
+
+import mux
 from client import TIMEOUT_S
-from sync_rig import (HOUR_S, data, eventually, fixture_rig, leases, release,
-                      serial, stamp, stamps)
+from sync_rig import (HOUR_S, KINDS, claim, data, eventually, fixture_rig,
+                      leases, release, renew, serial, stamp, stamps)
 
 assert fixture_rig
 # A request that a test holds back must not time out, however busy the host is.
@@ -177,3 +180,46 @@ def test_late_read_waits_for_the_target_whose_guard_has_failed(rig):
         daemon.update('add token 60 TXT "two"')
         link.delay_s = 0
     rig.verify(daemon)
+
+
+def before_write(link, action):
+    """Runs an action once, before the link relays an UPDATE with changes."""
+    def once():
+        link.on_write = lambda: None
+        action()
+    link.on_write = once
+
+
+def test_veto_without_a_response_fails_the_update(rig):
+    """The source applies the veto, so all targets have the update's version."""
+    daemon, source, other = rig.quick_start("bind", "bind", **HELD,
+                                            **mux.NO_DEADLINE)
+    link = daemon.links[source]
+
+    def edit():
+        rig.edit(source, "add pc 60 A 192.0.2.9")
+        before_write(link, link.disconnect)
+    before_write(link, edit)
+    with daemon.without_transfers(source, other):
+        assert daemon.send(*claim("pc", "one")) == "SERVFAIL"
+        eventually(lambda: stamps(source), stamps(other))
+    rig.converge(daemon)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("strategy", ["available", "all"])
+def test_name_added_between_dry_run_and_write_is_kept(rig, kind, strategy):
+    """The client gets the control's RCODEs, as if the edit had come first."""
+    daemon, source, other = rig.quick_start(
+        kind, kind, **HELD, **mux.NO_DEADLINE, require_confirmation=strategy)
+    daemon.update(*claim("leased", "one"))
+    for edit, request, rcode in [
+            (["add pc 60 A 192.0.2.9"], claim("pc", "one"), "YXDOMAIN"),
+            (["add web 60 CNAME www"], claim("web", "one"), "YXDOMAIN"),
+            (["delete leased DHCID"], release("leased", "one"), "NXRRSET")]:
+        before_write(daemon.links[source], lambda: rig.edit(source, *edit))
+        with daemon.without_transfers(source, other):
+            daemon.update(*request, rcode=rcode)
+            daemon.update(*renew("pc", "one"), rcode="NXRRSET")
+        rig.converge(daemon)
+    assert not daemon.removed(source)

@@ -374,6 +374,108 @@ test_differing_rejections_end_a_replacement(void **state)
 	assert_true(has_rcode(update, RCODE_NXRRSET));
 }
 
+/* Submits an update, and completes its read. A has the right to edit. */
+static struct update *
+submit_with_source(enum form form)
+{
+	struct update *update = submit(form);
+	struct marker own = marker;
+	size_t t;
+
+	TARGETS_FOREACH (t, usable) {
+		own.has_edit_right = t == A;
+		answer_query(t, metadata_rr(NULL, NULL, &own));
+		answer_query(t, metadata_rr(&host, &no_stamp, NULL));
+		if (form == ADD_IF)
+			answer_update(t, applied);
+	}
+	run_after(0);
+	return update;
+}
+
+static void
+test_veto(void **state)
+{
+	static const struct row {
+		const char *name;
+		const struct outcome *outcome;
+		enum update_state state;
+		enum rcode rcode;
+	} rows[] = {
+	    {"applied", &applied, UPDATE_DECIDED, RCODE_NXRRSET},
+	    {"timeout", &timed_out, UPDATE_DECIDED, RCODE_SERVFAIL},
+	    {"its guards fail", &rejected, .state = UPDATE_READING},
+	    {"refused", &refused, .state = UPDATE_READING},
+	};
+	const struct row *row;
+	struct update *update;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		targets_add(&served, C);
+		update = submit_with_source(ADD_IF);
+		answer_update(A, rejected);
+		answer_update(B, applied);
+		run_after(DEADLINE_US);
+		assert_int_equal(update->state, UPDATE_WRITING);
+
+		/* The veto has the two guards, and one stamp. */
+		assert_int_equal(jobs[0].req->msg.counts[MSG_PREREQ], 2);
+		assert_int_equal(jobs[0].req->msg.counts[MSG_UPDATE], 1);
+		assert_true(jobs[0].req->is_tcp);
+		assert_true(jobs[0].req->is_sent_once);
+		answer_update(A, *row->outcome);
+		check_row_int(row->name, update->state, row->state);
+		check_row_int(row->name, update->rcode, row->rcode);
+		check_row_int(row->name, update->applied, targets_only(B));
+		check_row_int(row->name, sync_hinted(zone), TARGETS_EMPTY);
+		check_row(
+		    row->name, row->state != UPDATE_DECIDED || !is_in_sync(A));
+		tear_down(state);
+		set_up_clients(state);
+	}
+}
+
+static void
+test_results_that_start_no_veto(void **state)
+{
+	static const struct row {
+		const char *name;
+		enum form form;
+		target_set usable;
+		size_t target;
+		const struct outcome *outcome;
+	} rows[] = {
+	    {"no prerequisites", ADD, BOTH, A, &rejected},
+	    {"no other target", ADD_IF, 1u << A, A, &rejected},
+	    {"not the source", ADD_IF, BOTH, B, &rejected},
+	    {"a refusal", ADD_IF, BOTH, A, &refused},
+	};
+	const struct row *row;
+	struct update *update;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		usable = row->usable;
+		update = submit_with_source(row->form);
+		answer_update(row->target, *row->outcome);
+		check_row(
+		    row->name, !targets_contain(update->writing, row->target));
+		tear_down(state);
+		set_up_clients(state);
+	}
+}
+
+static void
+test_acknowledged_update_is_not_vetoed(void **state)
+{
+	struct update *update = submit_with_source(ADD_IF);
+
+	(void)state;
+	answer_update(B, applied);
+	assert_true(has_rcode(update, RCODE_NOERROR));
+	answer_update(A, rejected);
+	assert_int_equal(count_jobs(A), 0);
+}
+
 static void
 test_rejected_dry_run_gives_its_rcode(void **state)
 {
@@ -912,6 +1014,9 @@ main(void)
 	    TEST(test_read_does_not_wait_for_a_target_that_is_down),
 	    TEST(test_read_waits_for_a_target_without_a_pin),
 	    TEST(test_read_notes_the_slow_targets),
+	    TEST(test_veto),
+	    TEST(test_results_that_start_no_veto),
+	    TEST(test_acknowledged_update_is_not_vetoed),
 	    TEST(test_rejected_dry_run_gives_its_rcode),
 	    TEST(test_refused_dry_run_gives_its_rcode),
 	    TEST(test_conflict_keeps_the_dry_runs_for_the_log),
