@@ -140,6 +140,71 @@ def test_promoted_secondary_gets_a_missed_edit(rig, kind):
     assert not daemon.log.find("warning: .*zone")
 
 
+@each_kind
+@pytest.mark.parametrize("second", ["new", "promoted", "reinstalled"])
+def test_edit_without_a_version_survives_a_restore(rig, kind, second):
+    """The edit never differs between two current copies. The mux is restarted,
+    so that only the zones can show the restore."""
+    daemon, first = start_alone(rig, kind)
+    edit = f"add {PLOTTER.strip()}", "delete www AAAA"
+    if second == "reinstalled":
+        other = rig.add(kind, "")
+        daemon.reload()
+        daemon.wait()
+        with daemon.without(other):
+            backup = first.backup()
+            other.wipe()
+            rig.edit(first, *edit)
+    else:
+        backup = first.backup()
+        rig.edit(first, *edit)
+        daemon.wait()
+        if second == "promoted":
+            add_copy(rig, kind, daemon, first)
+        else:
+            rig.add(kind, "")
+        with daemon.without(first):
+            daemon.reload()
+            daemon.run_pass()
+    daemon.wait()
+    daemon.stop()
+    first.restore(backup)
+    daemon, *_ = rig.quick_start(sync_zones=[FORWARD])
+    rig.verify(daemon)
+    rig.edit(first, "delete www")
+    rig.verify(daemon)
+
+
+def test_edit_of_a_recent_lease_is_a_conflict_after_a_restore(rig):
+    """The backup has the lease's stamp, so the floor cannot decide."""
+    daemon, first = start_alone(rig, "bind")
+    backup = first.backup()
+    rig.edit(first, "delete moved DHCID")
+    second = rig.add("bind", "")
+    daemon.reload()
+    daemon.wait()
+    first.restore(backup)
+    daemon.wait_state(second, "conflict")
+    daemon.sync_from(second)
+    rig.verify(daemon)
+
+
+def test_page_from_before_a_join_counts_as_a_backup(rig):
+    """Follows the advice of doc/MAINTENANCE.md 1.2 at the second attempt."""
+    daemon, first = start_alone(rig, "api-pdns")
+    plotter = {(f"plotter.{FORWARD}", "A"): (3600, {"192.0.2.8"})}
+    page = first.read()
+    rig.add("pdns", "")
+    daemon.reload()
+    daemon.wait()
+    first.save({**page, **plotter})
+    rig.verify(daemon)
+    daemon.wait_log("removed: plotter")
+    first.save({**first.read(), **plotter})
+    rig.control.edit(f"add {PLOTTER.strip()}")
+    rig.verify(daemon)
+
+
 @pytest.mark.parametrize("fault", ["refused", "silent", "no zone"])
 def test_zone_that_was_never_synced_needs_all_servers(rig, fault):
     """Follows the advice of the message, and of doc/FAQ.md. A client then gets

@@ -192,16 +192,3 @@ def test_record_is_an_edit_once_its_pin_is_deleted(rig):
     new.edit("delete " + pins(new).pop().split()[0])
     daemon.wait()
     eventually(lambda: daemon.removed(new), {PLOTTER})
-
-
-@pytest.mark.parametrize("is_backup_new", [False, True])
-def test_edit_of_a_single_server_needs_a_new_backup(rig, is_backup_new):
-    daemon, source = rig.quick_start("pdns")
-    backup = source.backup()
-    source.edit("add " + PLOTTER)
-    new = rig.add("bind", "")
-    daemon.reload()
-    daemon.wait()
-    source.restore(source.backup() if is_backup_new else backup)
-    daemon.wait()
-    assert bool(records(new)) == is_backup_new

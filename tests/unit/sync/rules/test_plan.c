@@ -79,8 +79,11 @@ test_markers(void **state)
 		target_set written;
 		bool is_due; /* the markers are old enough to advance */
 		bool may_purge;
+		bool has_joined; /* SYNCED is incremented */
 	} rows[] = {
-	    {"equal", {{CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
+	    {"equal",
+		{{MARKER(.synced = SYNCED, .purged = SYNCED), "", "a1"},
+		    {MARKER(.synced = SYNCED, .purged = SYNCED), "", "a1"}},
 		.may_purge = true},
 	    {"a target down", {{CURRENT, "", ""}, DOWN}, .written = 0},
 	    {"due", {{CURRENT, "", ""}, {CURRENT, "", ""}}, 3, .is_due = true},
@@ -103,16 +106,27 @@ test_markers(void **state)
 	    {"not filled", {{CURRENT, "", "a1"}, {FILLING, "", ""}},
 		.written = 0},
 	    {"filled", {{CURRENT, "", "a1"}, {FILLING, "*20", "a1"}},
-		.written = 2},
+		.written = 2, .has_joined = true},
 	    {"filled, a target down",
 		{{CURRENT, "", "a1"}, {FILLING, "*20", "a1"}, DOWN},
 		.written = 2},
 	    {"filled but for a refused RRset",
-		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 2},
+		{{CURRENT, "a32", "a1"}, {FILLING, "*20", ""}}, .written = 2,
+		.has_joined = true},
+	    {"not filled up to the new SYNCED",
+		{{CURRENT, "a31", "a1"}, {FILLING, "*20", ""}}, .written = 0},
+	    {"promoted",
+		{{CURRENT, "", ""},
+		    {MARKER(.synced = FLOOR, .has_edit_right = true), "", ""}},
+		.written = 2, .has_joined = true},
+	    {"promoted, but behind the new SYNCED",
+		{{CURRENT, "a31", "a1"},
+		    {MARKER(.synced = FLOOR, .has_edit_right = true), "", ""}},
+		.written = 2},
 	    {"a pin is not written yet",
 		{{CURRENT, "", "a2"}, {FILLING, "", "a1"}}, .written = 0},
 	    {"pinned", {{CURRENT, "", "a2"}, {FILLING, PIN, "a1"}},
-		.written = 2},
+		.written = 2, .has_joined = true},
 	};
 	const struct row *row;
 	size_t t;
@@ -124,6 +138,8 @@ test_markers(void **state)
 		struct passes p = {.source = TARGET_NONE};
 		struct marker_plan next;
 
+		if (row->has_joined)
+			expected.synced++;
 		if (row->is_due) {
 			expected.purged = SYNCED;
 			expected.synced =
@@ -298,7 +314,9 @@ test_versions_of_refused_rrsets(void **state)
 		"a32 *20", 5},
 	    {"full stamp", {{CURRENT, NINE_TYPES, "a1"}, {FILLING, "", ""}},
 		"*52", 1},
-	    {"recent RRset", {{CURRENT, "a31", "a1"}, {FILLING, "", ""}},
+	    {"at the new SYNCED", {{CURRENT, "a31", "a1"}, {FILLING, "", ""}},
+		"a32 *20", 1},
+	    {"recent RRset", {{CURRENT, "a32", "a1"}, {FILLING, "", ""}},
 		.written = 0},
 	    {"not being filled", {{CURRENT, "a25", "a1"}, {CURRENT, "", ""}},
 		.written = 0},

@@ -149,8 +149,15 @@ test_checkpoint_advances_markers(void **state)
 		{{7, KEEP(9), 0, 0, false}, {8, KEEP(9), 0, 0, false}},
 		{8, KEEP(9), 0, 0, false}},
 	    {"not due",
-		{{7, KEEP(8) + 1, 5, 0, false}, {7, KEEP(8) + 1, 5, 0, false}},
-		{7, KEEP(8) + 1, 5, 0, false}},
+		{{7, KEEP(8) + VERSION_OF_MS(1), 5, 0, false},
+		    {7, KEEP(8) + VERSION_OF_MS(1), 5, 0, false}},
+		{7, KEEP(8) + VERSION_OF_MS(1), 5, 0, false}},
+	    {"one has joined",
+		{{7, KEEP(9), 5, 0, false}, {7, KEEP(9) + 1, 5, 0, false}},
+		{7, KEEP(9) + 1, 5, 0, false}},
+	    {"the floor follows",
+		{{7, KEEP(9) + 1, 5, 0, false}, {7, KEEP(9) + 1, 5, 0, false}},
+		{7, KEEP(9) + 1, KEEP(9) + 1, 0, false}},
 	    {"purged lags",
 		{{7, KEEP(8), 5, 0, false}, {7, KEEP(8), 5, 0, false}},
 		{7, KEEP(9), KEEP(8), 0, false}},
@@ -178,7 +185,7 @@ test_checkpoint_advances_markers(void **state)
 static void
 test_unset_clock_does_not_advance_markers(void **state)
 {
-	const struct marker m = {7, 9, 5, 0, false};
+	const struct marker m = {7, KEEP(9), 5, 0, false};
 	struct marker next = marker_checkpoint(&m, 1, 1000, 0);
 
 	(void)state;

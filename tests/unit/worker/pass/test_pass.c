@@ -205,14 +205,77 @@ static void
 test_write_of_an_old_marker_keeps_the_floor(void **state)
 {
 	(void)state;
-	set_up(2, TARGET_NONE);
+	set_up(3, A);
 	x.copies[A].marker.purged = FLOOR - 1;
-	x.copies[A].marker.has_edit_right = true;
+	x.copies[B].nadded = 20; /* a mass deletion on A */
 	start_worker();
-	set_usable(targets_only(A));
+	set_usable(BOTH);
 	request_pass();
 	assert_int_equal(x.nwrites, 1);
 	assert_int_equal(sync_known_marker(x.zone).purged, FLOOR);
+}
+
+static void
+test_join_is_in_sync_only_when_the_floor_has_followed(void **state)
+{
+	uint64_t before_us, synced;
+
+	(void)state;
+	set_up(2, A);
+	before_us = x.status[A].pass_us;
+	x.copies[B].marker.has_edit_right = true;
+	request_pass();
+	x.copies[B].marker.has_edit_right = false;
+	synced = ++x.copies[B].marker.synced;
+	assert_int_equal(sync_known_marker(x.zone).synced, synced);
+	x.script = "G"; /* another mux is faster */
+	assert_true(run_pass());
+	assert_int_equal(x.status[A].pass_us, before_us);
+	assert_int_equal(x.status[B].pass_us, before_us);
+
+	x.copies[A].marker.synced = synced;
+	assert_true(run_pass());
+	assert_int_equal(sync_known_marker(x.zone).purged, synced);
+	assert_int_equal(x.status[A].pass_us, before_us);
+	x.copies[A].marker.purged = x.copies[B].marker.purged = synced;
+	assert_false(marker_is_floor_pending(&x.copies[A].marker));
+	assert_true(run_pass());
+	assert_true(x.status[A].pass_us > before_us);
+}
+
+static void
+test_failed_join_delays_no_other_result(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[B].marker.has_edit_right = true;
+	x.script = "T";
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_FAILED);
+	assert_int_equal(x.status[A].pass_us, x.status[B].pass_us);
+}
+
+static void
+test_pending_floor_hides_no_conflict(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[B].marker.synced++;
+	set_host(B, "", "a1");
+	request_pass();
+	assert_int_equal(state_of(B), SYNC_CONFLICT);
+}
+
+static void
+test_revocation_is_no_join(void **state)
+{
+	(void)state;
+	set_up(2, A);
+	x.copies[B].nadded = 20; /* a mass deletion on A */
+	request_pass();
+	assert_int_equal(x.nwrites, 1);
+	assert_int_equal(
+	    sync_known_marker(x.zone).synced, x.copies[A].marker.synced);
 }
 
 static void
@@ -1111,6 +1174,11 @@ main(void)
 	    cmocka_unit_test(test_ignored_nonce_is_logged_once),
 	    cmocka_unit_test(test_failed_checkpoint_keeps_the_floor),
 	    cmocka_unit_test(test_write_of_an_old_marker_keeps_the_floor),
+	    cmocka_unit_test(
+		test_join_is_in_sync_only_when_the_floor_has_followed),
+	    cmocka_unit_test(test_failed_join_delays_no_other_result),
+	    cmocka_unit_test(test_pending_floor_hides_no_conflict),
+	    cmocka_unit_test(test_revocation_is_no_join),
 	    cmocka_unit_test(test_checkpoint_is_followed_by_a_purge),
 	    cmocka_unit_test(test_no_stamp_above_a_lowered_floor_is_purged),
 	    cmocka_unit_test(test_purge_has_a_time_limit),
