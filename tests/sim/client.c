@@ -467,6 +467,8 @@ try_now(struct client *c)
 	trace("op %u: to mux %u: %s", c->op, c->daemon,
 	    zone_text(&op->update, text));
 	oracle_sent(op);
+	if (c->step == DDNS_ADD && c->zone == EDITED_ZONE)
+		fault_aim_edit(c->host);
 	clock_at(travel_us(), deliver, NULL, c->op);
 	clock_at(clock_now.now_us + TIMEOUT_US, give_up, c, c->op);
 }

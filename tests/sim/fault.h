@@ -72,6 +72,12 @@ uint64_t fault_plan(uint64_t from_us, uint64_t window_us);
 /* The same for one ordinary fault, which it adds to world.faults. */
 uint64_t fault_plan_ordinary(
     enum fault fault, uint64_t from_us, uint64_t window_us);
+/* Schedules a restore for just after the repair of that fault, from a backup at
+ * from_us. Returns when it ends. */
+uint64_t fault_plan_next_restore(uint64_t from_us);
+/* Reports that a client is asking for a name in EDITED_ZONE. The operator may
+ * add that name on the source at the same moment. */
+void fault_aim_edit(unsigned name);
 /* Reports a step of a sync pass. Some faults and clients wait for one. */
 void fault_trigger(unsigned server, unsigned zone);
 /* Returns true if no fault has affected this path since the given time. */

@@ -45,6 +45,8 @@ static const struct listed_seed {
     {CLASS_MIXED, "Mx", 5, 4, "no update changes a pinned name"},
     {CLASS_MIXED, "Mi", 41, 3, "a pass removes a pin that is not needed"},
     {CLASS_MIXED, "Ax", 60, 4, "a refused RRset delays no other repair"},
+    {CLASS_ORDINARY, "hi", 22, 8, "the source vetoes a write that it rejects"},
+    {CLASS_ORDINARY, "WRi", 27, 19, "the floor rises after a fill"},
 
     /* The oracle excuses histories that resemble the breach of these rules. */
     {CLASS_MIXED, "NF", 1, 4, "what a fill has written is not pinned"},
