@@ -4,16 +4,19 @@ import concurrent.futures
 import threading
 import time
 
+import dns.rcode
 import pytest
 
 import mux
 from client import TIMEOUT_S
+from relay import has_changes
 from sync_rig import (HOUR_S, KINDS, claim, data, eventually, fixture_rig,
                       leases, release, renew, serial, stamp, stamps)
 
 assert fixture_rig
 # A request that a test holds back must not time out, however busy the host is.
 HELD = {"timeout_ms": int(1000 * TIMEOUT_S)}
+RCODE_MASK = 0x0f  # in the fourth octet of a response
 
 
 def test_loser_of_a_race_is_not_acknowledged(rig):
@@ -223,3 +226,31 @@ def test_name_added_between_dry_run_and_write_is_kept(rig, kind, strategy):
             daemon.update(*renew("pc", "one"), rcode="NXRRSET")
         rig.converge(daemon)
     assert not daemon.removed(source)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_delayed_removal_does_not_delete_a_repeated_lease(rig, kind):
+    """The lease changes no record, so only its new stamp stops the removal."""
+    daemon, server = rig.start(kind, **HELD)
+    daemon.update(*claim("pc", "one", "192.0.2.7"))
+    link, is_repeated = daemon.links[server], threading.Event()
+    rcodes = []
+
+    def delay_removal():
+        link.cut()
+        is_repeated.wait(TIMEOUT_S)
+    before_write(link, delay_removal)
+    assert daemon.send(*release("pc", "one")) == "SERVFAIL"
+    link.is_cut = False
+    daemon.wait()
+    with rig.unchanged():
+        daemon.update(*renew("pc", "one", "192.0.2.7"))
+
+    def note_rcode(write, response=None):
+        if write and response:
+            rcodes.append(response[3] & RCODE_MASK)
+    link.record = lambda request, sent: has_changes(request)
+    link.finish = note_rcode
+    is_repeated.set()
+    eventually(lambda: dns.rcode.NXRRSET in rcodes, True)
+    rig.verify(daemon)
