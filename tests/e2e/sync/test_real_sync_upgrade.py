@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The upgrade from 0.6.0, with a synced zone under load."""
+"""The upgrade from 0.7.0, with a synced zone under load."""
 import concurrent.futures
 import itertools
 import os
@@ -18,7 +18,7 @@ from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, claim, fixture_rig,
 
 assert fixture_rig
 pytestmark = pytest.mark.slow
-PREVIOUS_RELEASE = "8ec08bfaa8762a97c4b9271befeafc2ea5a447d0"
+PREVIOUS_RELEASE = "3f1fdf67917dd04bb7ef8df955cdec13cfbcd2c9"
 CLIENTS = 4
 UPDATES_PER_PHASE = 60
 RETRY_S = 0.5  # Kea's dns-server-timeout
@@ -26,12 +26,12 @@ RETRY_S = 0.5  # Kea's dns-server-timeout
 
 @pytest.fixture(scope="module", name="previous")
 def fixture_previous(tmp_path_factory):
-    """The path of ddns-mux 0.6.0: OLD_DDNS_MUX, or else a new build."""
+    """The path of ddns-mux 0.7.0: OLD_DDNS_MUX, or else a new build."""
     if "OLD_DDNS_MUX" in os.environ:
         return os.environ["OLD_DDNS_MUX"]
     git = f"git -C '{mux.ROOT}'"
     if subprocess.call(f"{git} cat-file -e {PREVIOUS_RELEASE}", shell=True):
-        pytest.skip("0.6.0 is not in the git history")
+        pytest.skip("0.7.0 is not in the git history")
     directory = tmp_path_factory.mktemp("previous")
     subprocess.run(f"{git} archive {PREVIOUS_RELEASE} | tar -x && "
                    "autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j2",
@@ -112,4 +112,37 @@ def test_no_acknowledged_update_is_lost(rig, previous):
         load.proceed()
     rig.converge(new)
     rig.edit(source, "delete www TXT", 'add www 60 TXT "after"')
+    rig.verify(new)
+
+
+def test_pair_is_upgraded_one_mux_at_a_time(rig, previous):
+    """The old mux takes updates while the new one refills a target, and then
+    repairs the source by the markers that the new one has written."""
+    old, source, other, *_ = rig.quick_start(*KINDS, binary=previous)
+    backup = source.backup()
+    new, *_ = rig.quick_start()
+    with Load(rig.control, old.udp[1]) as load:
+        load.proceed()
+        with old.without_transfers(*rig.servers):
+            other.wipe()
+            rig.edit(source, 'add www 60 TXT "before"')
+            new.wait()
+        load.proceed()
+    rig.converge(old, new)
+    rig.assert_writes_end(old, new)
+    new.stop()
+    source.restore(backup)
+    rig.converge(old)
+
+
+def test_source_is_moved_beside_an_old_mux(rig, previous):
+    """The old mux keeps putting the flag of its own source back."""
+    old, _, source = rig.quick_start("knot", "knot", binary=previous)
+    new = rig.daemon(**QUICK_START, sync_edits_from=source.name)
+    rig.assert_writes_end(new, old)
+    old.ctl("status", status=1)
+    old.stop()
+    new.reload()
+    new.wait()
+    rig.edit(source, "delete www")
     rig.verify(new)
