@@ -8,7 +8,7 @@
  * - a restore restarts the server, and destroys no write that only it has;
  * - a tool's copy is younger than the oldest stamp;
  * - no name is edited on a target that has missed a write of it;
- * - an edit does not race with an update if either adds a CNAME;
+ * - no edit is aimed at an update of a CNAME;
  * - no name has more types than a stamp can list.
  */
 #ifndef SIM_FAULT_H
