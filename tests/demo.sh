@@ -484,7 +484,7 @@ send_lease()
 }
 
 heading "installing missing packages"
-sh "$top/tests/install.sh" build demo
+sh "$top/tests/tools/install-deps.sh" build demo
 PATH=$PATH:/usr/sbin:/sbin
 
 heading "building in $build"

@@ -36,7 +36,7 @@ TIMEOUT_S = int(os.environ.get("FAULTS_TIMEOUT_S", 120))
 servers.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
 servers.POLL = 0.05
 TARGET_TIMEOUT_S, DEADLINE_S = 2, 0.4
-# SYNC_KEEP_MS, as in faults.sh. The muxes' clocks advance in steps that each
+# SYNC_KEEP_MS, as in run.sh. The muxes' clocks advance in steps that each
 # make a checkpoint due, and stay within the TSIG fudge of the servers' clock.
 KEEP_S = 40
 STEP_S = KEEP_S + MAX_SKEW_S

@@ -45,7 +45,8 @@ find src -name '*.[ch]' -exec sed 's/^[[:blank:]*]*//' {} + | tr '\n' ' ' |
 	case $name in
 	seeds.h) files=tests/sim/seeds.h ;;
 	*) files=$(grep -rlE "^(def )?$name\\(" tests/unit tests/e2e \
-	    tests/fail) || fail "src/ names $name, which does not exist" ;;
+	    tests/call_errors) ||
+	    fail "src/ names $name, which does not exist" ;;
 	esac
 	# shellcheck disable=SC2086
 	grep -qF -e "$row" $files || fail "src/: $name has no row $row"

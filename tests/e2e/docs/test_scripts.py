@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """The scripts that README names, with stubs for packages and test steps.
-tests/clean.sh runs them as they are."""
+tests/platform/fresh-debian.sh runs them as they are."""
 import re
 import shutil
 import subprocess
@@ -17,9 +17,9 @@ WITHOUT_SUDO = {"dpkg": "", "apt-get": "", "id": "echo 1000", "sudo": "exit 1"}
 @pytest.fixture(name="run")
 def fixture_run(tmp_path):
     """Runs a copy of a script, with only BASE_UTILITIES and the given stubs."""
-    directory = tmp_path / "tests"
-    directory.mkdir()
-    for script in ROOT.glob("tests/*.sh"):
+    for script in ROOT.glob("tests/**/*.sh"):
+        directory = tmp_path / script.parent.relative_to(ROOT)
+        directory.mkdir(parents=True, exist_ok=True)
         shutil.copy(script, directory)
     for name in BASE_UTILITIES:
         (tmp_path / name).symlink_to(shutil.which(name))
@@ -45,7 +45,8 @@ def override(script, functions):
     script.write_text(text)
 
 
-@pytest.mark.parametrize("script", ["check.sh", "demo.sh", "clean.sh"])
+@pytest.mark.parametrize("script", ["check.sh", "demo.sh",
+                                    "platform/fresh-debian.sh"])
 def test_help_succeeds(run, script):
     done = run(f"{script} --help")
     assert done.returncode == 0 and f"sh tests/{script}" in done.stdout
@@ -69,8 +70,8 @@ def test_step_requires_only_its_own_packages(run):
 
 def test_core_requires_no_other_servers_or_clients(run, tmp_path):
     # Hide the servers that this host has.
-    override(tmp_path / "tests/install.sh", {"is_detected": "false",
-                                             "is_available": "true"})
+    override(tmp_path / "tests/tools/install-deps.sh",
+             {"is_detected": "false", "is_available": "true"})
     missing = set(run("check.sh").stderr.split())
     assert {"kea-dhcp-ddns-server", "pdns-server", "bind9", "knot"} <= missing
     assert not missing & {"postgresql", "keepalived", "isc-dhcp-server",
@@ -94,6 +95,6 @@ def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
 
 def test_time_limit_ends_a_program_and_its_children(run):
     """A child that survived would keep the output open, and run() waiting."""
-    done = run("timeout.sh 1 hang",
+    done = run("tools/timeout.sh 1 hang",
                {"hang": f"trap '' TERM; sleep {2 * START_LIMIT} & wait"})
     assert done.returncode != 0 and "time limit" in done.stdout

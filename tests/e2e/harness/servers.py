@@ -79,7 +79,7 @@ def find_program(name):
     path = shutil.which(name, path=os.environ.get("PATH", "") +
                         ":/usr/sbin:/usr/bin:/sbin:/bin")
     if path is None:
-        pytest.fail(f"{name} is not installed: see tests/install.sh")
+        pytest.fail(f"{name} is not installed: see tests/tools/install-deps.sh")
     return path
 
 

@@ -53,7 +53,7 @@ def clock(fault):
     offset = {"clock-ahead": "+1000s", "clock-behind": "-1000s"}.get(fault)
     if offset is None:
         return {}
-    library, = glob.glob(LIBRARY)  # installed by: sh tests/install.sh e2e
+    library, = glob.glob(LIBRARY)  # in the set "e2e" of install-deps.sh
     return {"env": {**os.environ, "LD_PRELOAD": library, "FAKETIME": offset,
                     "FAKETIME_DONT_FAKE_MONOTONIC": "1"}}
 

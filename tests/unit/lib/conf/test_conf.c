@@ -1,6 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Configuration tests. Each tests/conf/NAME.conf must produce exactly the
+ * Configuration tests. Each tests/data/conf/NAME.conf must produce exactly the
  * diagnostics in NAME.err (none if absent) and print as NAME.ok (fail to load
  * if absent). @DIR@ stands for the test's directory. 01-minimal.ok shows the
  * defaults; the other files omit its lines, except the names of keys and
@@ -144,7 +144,7 @@ static int
 make_fixture_dir(void **state)
 {
 	make_dir(state);
-	each_file(TEST_DIR "/conf", copy_in);
+	each_file(TEST_DIR "/data/conf", copy_in);
 	return 0;
 }
 
@@ -240,7 +240,7 @@ has_line(const char *text, const char *line)
 static char *
 omit_defaults(char *text)
 {
-	char *defaults = read_file(TEST_DIR "/conf/" DEFAULTS_CASE ".ok");
+	char *defaults = read_file(TEST_DIR "/data/conf/" DEFAULTS_CASE ".ok");
 	char *kept = NULL, *line = NULL;
 	size_t len, size = 0;
 	FILE *in = fmemopen(text, strlen(text), "r");
@@ -267,7 +267,7 @@ assert_golden(const char *name, const char *suffix, const char *text)
 {
 	char path[PATH_MAX], *expected;
 
-	snprintf(path, sizeof(path), "%s/conf/%.*s.%s", TEST_DIR,
+	snprintf(path, sizeof(path), "%s/data/conf/%.*s.%s", TEST_DIR,
 	    (int)strlen(name) - (int)strlen(".conf"), name, suffix);
 	expected = read_file(path);
 	assert_string_equal(text, expected != NULL ? expected : "");
@@ -901,7 +901,7 @@ main(void)
 	};
 	int failed;
 
-	each_file(TEST_DIR "/conf", add_case);
+	each_file(TEST_DIR "/data/conf", add_case);
 	qsort(cases, ncases, sizeof(cases[0]), by_name);
 	failed = _cmocka_run_group_tests(
 	    "conf golden", cases, ncases, make_fixture_dir, remove_dir);

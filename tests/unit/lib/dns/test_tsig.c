@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests lib/dns/tsig against RFC 8945 and the vectors in tests/vectors. */
+/* Tests lib/dns/tsig against RFC 8945 and the vectors in tests/data/vectors. */
 #include "lib/dns/tsig.h"
 
 #include "lib/base/base64.h"
@@ -156,7 +156,7 @@ read_vectors(const char *file, vector_test *test)
 	unsigned count = 0;
 	FILE *f;
 
-	snprintf(path, sizeof(path), "%s/vectors/%s", TEST_DIR, file);
+	snprintf(path, sizeof(path), "%s/data/vectors/%s", TEST_DIR, file);
 	f = fopen(path, "r");
 	check_row(path, f != NULL);
 	while (next_field(f, line, word, value)) {

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Tests the Debian package without installing it on the host.
 #
-#	sh tests/package.sh builddir outdir
+#	sh tests/platform/package.sh builddir outdir
 #
 # Builds from the checkout and from the tarball must be identical. Also checks
 # lintian, hardening, libraries, files, versions, the unit's security score,
@@ -13,7 +13,7 @@ set -eu
 build=$1
 mkdir -p "$2"
 out=$(cd "$2" && pwd)
-top=$(cd "$(dirname "$0")/.." && pwd)
+top=$(cd "$(dirname "$0")/../.." && pwd)
 failed=0
 
 error()

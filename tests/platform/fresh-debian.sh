@@ -3,11 +3,12 @@
 # Runs the README's two commands as a new user would: in a minimal installation
 # of a Debian release, on a copy of the files that git tracks.
 #
-#	sh tests/clean.sh [--container | --sudo | --user] RELEASE [command]
+#	sh tests/platform/fresh-debian.sh [--container | --sudo | --user]
+#	    RELEASE [command]
 #
 # RELEASE is bookworm, trixie or sid, for example.  A command replaces the two.
 # Requires root.  The system is created in build-RELEASE/root, and remains there
-# until the next run.  MIRROR selects another Debian mirror.  CLEAN_ROOT is the
+# until the next run.  MIRROR selects another Debian mirror.  FRESH_ROOT is the
 # absolute path of another directory for the system.  If that exists, it is used
 # as it is, and it may have services enabled.
 #
@@ -19,18 +20,18 @@
 # --user       as an ordinary user, after root has installed the packages
 
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 
 fail()
 {
-	printf 'clean: %s\n' "$*" >&2
+	printf 'fresh-debian: %s\n' "$*" >&2
 	exit 1
 }
 
 situation=root
 case ${1-} in
 -h | --help)
-	sed -n '3,/^$/s/^# \{0,1\}//p' tests/clean.sh
+	sed -n '3,/^$/s/^# \{0,1\}//p' tests/platform/fresh-debian.sh
 	exit
 	;;
 --container | --sudo | --user)
@@ -39,20 +40,20 @@ case ${1-} in
 	;;
 esac
 case ${1-} in
-"" | *[!a-z]*) fail "usage: clean.sh [option] RELEASE [command]" ;;
+"" | *[!a-z]*) fail "usage: fresh-debian.sh [option] RELEASE [command]" ;;
 esac
 [ "$(id -u)" -eq 0 ] || fail "run as root"
 release=$1
 base=$(pwd)/build-$release/base
-root=${CLEAN_ROOT:-$(pwd)/build-$release/root}
+root=${FRESH_ROOT:-$(pwd)/build-$release/root}
 commands=${2-'sh tests/demo.sh && sh tests/check.sh'}
-install='sh tests/install.sh build demo unit python core'
+install='sh tests/tools/install-deps.sh build demo unit python core'
 
 # The base system is kept, and copied for each run.
 bootstrap()
 {
-	sh tests/install.sh clean
-	echo "clean: running debootstrap for $release"
+	sh tests/tools/install-deps.sh fresh
+	echo "fresh-debian: running debootstrap for $release"
 	rm -rf "$base" "$base.new"
 	mkdir -p "$base.new"
 	debootstrap --variant=minbase "$release" "$base.new" \
@@ -122,7 +123,7 @@ run_unprivileged()
 
 run_as_sudo()
 {
-	run_unprivileged 'sh tests/install.sh sudo
+	run_unprivileged 'sh tests/tools/install-deps.sh sudo
 	    echo "tester ALL = NOPASSWD: ALL" >/etc/sudoers.d/tester'
 }
 
@@ -146,7 +147,7 @@ create_root()
 	    tar -x -C "$root/usr/src/ddns-mux"
 }
 
-if [ -n "${CLEAN_ROOT-}" ]; then
+if [ -n "${FRESH_ROOT-}" ]; then
 	[ -d "$root" ] || create_root
 	"run_as_$situation"
 	exit
@@ -158,4 +159,4 @@ boot_links >"$root.links"
 "run_as_$situation" || fail "$release: failed"
 enabled=$(boot_links | comm -13 "$root.links" - | grep -v /user/ || true)
 [ -z "$enabled" ] || fail "$release: services were enabled: $enabled"
-echo "clean: $release: passed"
+echo "fresh-debian: $release: passed"

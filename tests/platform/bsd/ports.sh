@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: ISC
 # Checks the BSD support on Linux: the ports' packing lists, the paths in the
 # manuals, and the rc.d scripts.
-# The sandboxes are tested with the shims in bsd/.
-#	sh bsd.sh BUILDDIR [make]
+# The sandboxes are tested with the shims in this directory.
+#	sh ports.sh BUILDDIR [make]
 # BUILDDIR must be configured as in doc/INSTALL.md 3.
 set -eu
 build=$(cd "$1" && pwd)
 make=${2-make}
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../../.."
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 130' INT
@@ -104,7 +104,7 @@ EOF
 printf '#!/bin/sh\n{ echo "$*"; cat; } >>%s/logged\n' "$work" >"$work/logger"
 chmod +x "$work/logger"
 echo 'workers = "two";' >"$work/wrong.conf"
-cp tests/conf/01-minimal.conf "$work/right.conf"
+cp tests/data/conf/01-minimal.conf "$work/right.conf"
 chmod 600 "$work"/*.conf
 
 # run_rc SYSTEM COMMAND CONFIGURATION: runs the rc.d script with the stub.

@@ -6,7 +6,7 @@
 # linked, with glibc.c for what musl lacks.  So this tests the code of ddns-mux
 # and its seccomp filter with musl, but not the packages of Alpine.
 set -eu
-top=$(cd "$(dirname "$0")/../.." && pwd)
+top=$(cd "$(dirname "$0")/../../.." && pwd)
 mkdir -p "$1/include/openssl" "$1/lib"
 cd "$1"
 
@@ -22,7 +22,8 @@ done
 for module in libbsd-overlay libconfig libcrypto libmd libseccomp; do
 	ln -sf "$(pkg-config --variable=pcfiledir $module)/$module.pc" lib
 done
-musl-gcc -c -Wall -Werror -fno-builtin -D_GNU_SOURCE "$top/tests/musl/glibc.c"
+musl-gcc -c -Wall -Werror -fno-builtin -D_GNU_SOURCE \
+    "$top/tests/platform/musl/glibc.c"
 ar cr lib/libglibc.a glibc.o
 
 # In LIBS, glibc.c would make configure find functions that musl lacks.

@@ -6,7 +6,7 @@
 # The architecture's Debian libraries are unpacked in build-ARCH, not installed.
 # A run takes several minutes.
 set -eu
-cd "$(dirname "$0")/.."
+cd "$(dirname "$0")/../.."
 top=$(pwd)
 arch=${1-}
 build=$top/build-$arch
@@ -61,7 +61,7 @@ fetch()
 	: >"$build/fetched"
 }
 
-sh tests/install.sh build demo unit python core "$arch"
+sh tests/tools/install-deps.sh build demo unit python core "$arch"
 [ -x configure ] || autoreconf -fi
 [ -e "$build/fetched" ] || fetch
 cd "$build"

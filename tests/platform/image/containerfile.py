@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Parses conf/Containerfile. As a program, builds its stages without a
-container engine: tests/clean.sh runs each step in build-image/STAGE, a minimal
-Debian made by debootstrap. Instructions that it does not know are errors."""
+container engine: ../fresh-debian.sh runs each step in build-image/STAGE, a
+minimal Debian made by debootstrap. Instructions that it does not know are
+errors."""
 import os
 import pathlib
 import re
@@ -9,9 +10,9 @@ import shlex
 import shutil
 import subprocess
 
-TOP = pathlib.Path(__file__).resolve().parents[2]
+TOP = pathlib.Path(__file__).resolve().parents[3]
 ROOTS = TOP / "build-image"
-CONTEXT = "/usr/src/ddns-mux"  # where clean.sh puts the sources
+CONTEXT = "/usr/src/ddns-mux"  # where fresh-debian.sh puts the sources
 AT_RUN_TIME = ("USER", "EXPOSE", "HEALTHCHECK", "CMD")
 
 
@@ -31,9 +32,9 @@ def build(stage, steps):
     release = re.search(r"/debian:([a-z]+)", steps[0][1])[1]
 
     def run(script):
-        subprocess.run(["sh", TOP / "tests/clean.sh", release,
+        subprocess.run(["sh", TOP / "tests/platform/fresh-debian.sh", release,
                         f"cd {shlex.quote(directory)} && {script}"],
-                       env={**os.environ, "CLEAN_ROOT": str(root)}, check=True)
+                       env={**os.environ, "FRESH_ROOT": str(root)}, check=True)
     for instruction, argument in steps[1:]:
         print(f"{stage}: {instruction} {argument}", flush=True)
         if instruction == "RUN":

@@ -7,7 +7,7 @@
 # headers, and a library of empty functions with the names that this host's
 # library exports.
 set -eu
-top=$(cd "$(dirname "$0")/../.." && pwd)
+top=$(cd "$(dirname "$0")/../../.." && pwd)
 cc='zig cc -target x86_64-freebsd.14.0'
 mkdir -p "$1/stubs/openssl"
 cd "$1"

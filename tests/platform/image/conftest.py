@@ -3,7 +3,7 @@
 import pathlib
 import sys
 
-sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / "e2e/harness")]
+sys.path[:0] = [str(pathlib.Path(__file__).parents[2] / "e2e/harness")]
 
 import namespace  # noqa: E402
 

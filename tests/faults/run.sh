@@ -2,9 +2,9 @@
 # SPDX-License-Identifier: ISC
 # Checks the guarantees of sync with real name servers, under load and faults.
 #
-#	sh tests/faults.sh [--schedules N] [--seed S] [--strategy STRATEGY]
+#	sh tests/faults/run.sh [--schedules N] [--seed S] [--strategy STRATEGY]
 #	    [--faults KIND,...] [--jobs N] [--out DIRECTORY] [--program PATH]
-#	sh tests/faults.sh --soak MINUTES --program PATH [--seed S]
+#	sh tests/faults/run.sh --soak MINUTES --program PATH [--seed S]
 #	    [--strategy STRATEGY] [--out DIRECTORY]
 #
 # A seed determines a schedule: one or two muxes in front of two or three
@@ -23,7 +23,7 @@
 # limits L1 to L8 of doc/design/SYNC.md 7.  DIRECTORY/SEED.txt has the history
 # of a run that failed or was excused.  To repeat one, with other timing:
 #
-#	sh tests/faults.sh --schedules 1 --seed S
+#	sh tests/faults/run.sh --schedules 1 --seed S
 #
 # Without --program it builds in ./build-faults, with a short stamp lifetime.
 #
@@ -36,7 +36,7 @@
 # Linux only; without root it needs user namespaces.
 
 set -eu
-top=$(cd "$(dirname "$0")/.." && pwd)
+top=$(cd "$(dirname "$0")/../.." && pwd)
 
 build()
 (

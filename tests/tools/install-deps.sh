@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: ISC
 # Installs what the build and the tests need, if it is missing:
 #
-#	sh tests/install.sh set ...
+#	sh tests/tools/install-deps.sh set ...
 #
 # The sets are listed below.  Installing requires Debian, and root or sudo; no
 # service is started or enabled.  Elsewhere, the script lists what is missing.
@@ -117,7 +117,7 @@ galera	galera-arbitrator-4	garbd
 galera	rsync	rsync
 galera	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
 coverage	gcovr	gcovr
-clean	debootstrap	debootstrap
+fresh	debootstrap	debootstrap
 sudo	sudo	sudo
 '
 
@@ -198,7 +198,7 @@ to_install()
 
 policy=/usr/sbin/policy-rc.d
 policy_backup=$policy.ddns-mux-aside
-policy_mark='# ddns-mux tests/install.sh: while it installs'
+policy_mark='# ddns-mux tests/tools/install-deps.sh: while it installs'
 
 exists()
 {
@@ -280,7 +280,7 @@ run_apt()
 	rm "$work/succeeded"
 }
 
-[ $# -gt 0 ] || fail "usage: install.sh set ..."
+[ $# -gt 0 ] || fail "usage: install-deps.sh set ..."
 for group; do
 	printf '%s\n' "$requirements" | grep -q "^$group	" ||
 	    fail "no such set: $group"

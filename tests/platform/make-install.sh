@@ -3,7 +3,7 @@
 # Checks that "make install" installs the expected files and working programs,
 # and that "make uninstall" restores the tree.
 #
-#	sh tests/uninstall.sh builddir
+#	sh tests/platform/make-install.sh builddir
 
 set -eu
 
