@@ -15,10 +15,13 @@ from typing import NamedTuple
 
 import dns.reversename
 
-from kea import Kea, address_of, name_of
-from real import KINDS, mux, parse_args, servers, wait_in_sync
-from relay import Link
+import mux
+import servers
 import shim
+from kea import Kea, address_of, name_of
+from real import parse_args, wait_in_sync
+from relay import Link
+from servers import KINDS
 from sync_rig import PowerDNS
 
 TARGETS = 2

@@ -15,7 +15,9 @@ import tempfile
 import time
 from statistics import median
 
-from real import memory_bytes, mux, parse_args, ratio, servers, synced_mux
+import mux
+import servers
+from real import memory_bytes, parse_args, ratio, synced_mux
 from zones import loaded, transfer
 
 KEYS = [servers.random_key("t0."), servers.random_key("t1.")]

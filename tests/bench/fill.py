@@ -12,8 +12,9 @@ import itertools
 import tempfile
 import time
 
+import servers
 from kea import Kea
-from real import parse_args, servers, synced_mux, wait_in_sync
+from real import parse_args, synced_mux, wait_in_sync
 from zones import loaded
 
 KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))

@@ -3,7 +3,7 @@
 import os
 import shutil
 
-from real import servers
+import servers
 from namespace import free_port
 from pdns_backends import MariaDB, SqlPowerDNS, run
 

@@ -18,11 +18,14 @@ import threading
 import time
 from typing import NamedTuple
 
-from real import KINDS, mux, parse_args, ratio, servers, wait_in_sync
+import mux
+import servers
+import shim
 from galera import DurableMariaDB, start_cluster
 from pdns_backends import SqlPowerDNS
+from real import parse_args, ratio, wait_in_sync
 from relay import Link
-import shim
+from servers import KINDS
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 600.0

@@ -7,7 +7,9 @@ import os
 import subprocess
 from typing import Callable, NamedTuple
 
-from real import mux, servers, tasks
+import mux
+import servers
+from real import tasks
 from wire import Key
 
 # The program under test gets one CPU, and all other processes the others.

@@ -13,8 +13,11 @@ import subprocess
 import tempfile
 from statistics import median
 
+import mux
+import servers
 from programs import dnsdist
-from real import KINDS, cpu_s, mux, parse_args, ratio, servers
+from real import cpu_s, parse_args, ratio
+from servers import KINDS
 
 SECONDS, OUTSTANDING = 2, 8
 SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))

@@ -12,9 +12,11 @@ import tempfile
 import time
 from statistics import median
 
+import mux
 import programs
-from real import (KINDS, mux, parse_args, ratio, servers, synced_mux,
-                  wait_in_sync)
+import servers
+from real import parse_args, ratio, synced_mux, wait_in_sync
+from servers import KINDS
 
 BUILD = pathlib.Path(mux.BINARY).parent
 KEY = programs.CLIENT_KEY

@@ -46,11 +46,6 @@ case ${1-} in
 	set -- --build "$build" "$@"
 	;;
 esac
-# The python3 that has Debian's dnspython. With -I, it does not look for modules
-# beside the script.
-exec env DDNS_MUX="$build/ddns-mux" /usr/bin/python3 -I -B -c '
-import os, runpy, sys
-sys.path.insert(0, os.path.abspath("tests/bench"))
-del sys.argv[0]
-runpy.run_path(os.path.abspath(sys.argv[0]), run_name="__main__")
-' "tests/bench/$file" "$@"
+# The python3 that has Debian's dnspython.
+exec env DDNS_MUX="$build/ddns-mux" /usr/bin/python3 -I -B \
+    tests/harness/launch.py "tests/bench/$file" "$@"

@@ -18,9 +18,10 @@ from typing import NamedTuple
 import dns.message
 import dns.query
 
-from real import KINDS, parse_args, servers, synced_mux
+import servers
+from real import parse_args, synced_mux
 from replication import PAIRS, replicating_pair
-from servers import FORWARD, HOST, send_update
+from servers import FORWARD, HOST, KINDS, send_update
 
 KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
 # Updates per round, and the range of their intervals in seconds. The intervals

@@ -23,8 +23,10 @@ import types
 from ipaddress import ip_address
 
 import kea
-from real import mux, parse_args, servers, synced_mux, wait_in_sync
+import mux
+import servers
 from pdns_backends import MariaDB, PostgreSQL, SqlPowerDNS
+from real import parse_args, synced_mux, wait_in_sync
 from servers import FORWARD, REVERSE6, send_update
 from sync_rig import (CLASSES, CLIENT_KEY, DAY_S, HOUR_S, KEY, Daemon, claim,
                       lookup, marker, renew, stamp)

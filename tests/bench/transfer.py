@@ -8,7 +8,9 @@ transfer, and the worker's memory. Uses the end-to-end test harness.
 import statistics
 import tempfile
 
-from real import KINDS, memory_bytes, plain_mux, servers
+import servers
+from real import memory_bytes, plain_mux
+from servers import KINDS
 from zones import loaded, transfer
 
 NAMES, ROUNDS = 100000, 25

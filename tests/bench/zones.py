@@ -7,7 +7,8 @@ import time
 import dns.message
 import dns.tsig
 
-from real import KINDS, servers
+import servers
+from servers import KINDS
 
 
 def loaded(kind, directory, key, names, zones=(servers.FORWARD,)):

@@ -1,11 +1,20 @@
 # SPDX-License-Identifier: ISC
-"""Makes the end-to-end harness available to the failure injection tests."""
+"""The fixture that the tests of failing calls share."""
+
 import pathlib
-import sys
+import subprocess
 
-sys.path[:0] = [str(pathlib.Path(__file__).parents[1] / "e2e/harness")]
+import pytest
 
-import namespace  # noqa: E402
-from control import fixture_shim  # noqa: E402,F401
+HERE = pathlib.Path(__file__).resolve().parent
 
-namespace.private_network()
+
+@pytest.fixture(scope="session", name="shim")
+def fixture_shim(tmp_path_factory):
+    """Builds fail.c as a shared library."""
+    out = tmp_path_factory.mktemp("shim") / "fail.so"
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-g", "-O1", "-Wall", "-Wextra",
+                    "-Werror", "-shared", "-fPIC", "-o", out,
+                    HERE / "fail.c"], check=True)
+    out.chmod(0o755)
+    return out

@@ -42,7 +42,7 @@
 #define INNERMOST 2 /* frames of the shim itself */
 #define CALLERS 3
 
-/* Must match Control in control.py. */
+/* Must match Control in injector.py. */
 struct control {
 	/* Set by the runner; nothing fails while n is 0. */
 	uint32_t process, function, n, error;

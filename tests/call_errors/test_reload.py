@@ -15,8 +15,8 @@ import pytest
 import fake
 import guide
 import mux
-from control import ERRORS, PARENT, REPORTS, Call
 from daemon_util import wait_for
+from injector import ERRORS, PARENT, REPORTS, Call
 from test_start import SYMPTOM, Run, explained, serve
 
 # The processes that a reload creates, in fork order.

@@ -16,10 +16,10 @@ import mux
 import needs
 import wire
 from client import Closed, Tcp, Udp
-from control import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
-                     each, shared)
 from daemon_util import is_running, update, wait_for
 from expect import SIGNED, check
+from injector import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
+                      each, shared)
 
 TIMEOUT_S = 60.0
 USER = "nobody" if needs.IS_ROOT else ""

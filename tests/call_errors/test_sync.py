@@ -9,7 +9,7 @@ import pytest
 import needs
 import wire
 from authority import ZoneServer
-from control import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
+from injector import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
 from mux import LONG_DEADLINE, Mux
 from test_update import Rig
 

@@ -12,10 +12,10 @@ import fake
 import needs
 import wire
 from client import Closed, Tcp, Udp
-from control import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
-                     calls_of, each, shared)
 from daemon_util import update, wait_for
 from expect import SIGNED, check
+from injector import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
+                      calls_of, each, shared)
 from mux import LONG_DEADLINE, SHORT_MS, Mux
 
 TIMEOUT_S = 20.0

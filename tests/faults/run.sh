@@ -62,4 +62,4 @@ python='/usr/bin/python3 -I -B' # the one that has Debian's dnspython
 [ "$(id -u)" -eq 0 ] || python="unshare -r $python"
 # Word splitting is intended.
 # shellcheck disable=SC2086
-exec $python "$top/tests/faults/main.py" "$@"
+exec $python "$top/tests/harness/launch.py" "$top/tests/faults/main.py" "$@"

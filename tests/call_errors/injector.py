@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Builds fail.c, which is preloaded into ddns-mux, and selects the call that
+"""Controls fail.c, which is preloaded into ddns-mux, and selects the call that
 fails."""
 import concurrent.futures
 import contextlib
@@ -7,13 +7,8 @@ import ctypes
 import errno as e
 import mmap
 import os
-import pathlib
-import subprocess
 import tempfile
 
-import pytest
-
-HERE = pathlib.Path(__file__).resolve().parent
 # In the foreground, in the order of forks: the parent, the child that reads
 # the configuration, and the first worker.
 PARENT, READER, WORKER = 0, 1, 2
@@ -114,17 +109,6 @@ class Call:
     def __str__(self):
         return (f"process {self.process}, thread {self.thread}: "
                 f"{self.function} {self.n}: {e.errorcode[self.error]}")
-
-
-@pytest.fixture(scope="session", name="shim")
-def fixture_shim(tmp_path_factory):
-    """Builds fail.c as a shared library."""
-    out = tmp_path_factory.mktemp("shim") / "fail.so"
-    subprocess.run(["cc", "-D_GNU_SOURCE", "-g", "-O1", "-Wall", "-Wextra",
-                    "-Werror", "-shared", "-fPIC", "-o", out,
-                    HERE / "fail.c"], check=True)
-    out.chmod(0o755)
-    return out
 
 
 @contextlib.contextmanager
