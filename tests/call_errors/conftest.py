@@ -9,10 +9,10 @@ import pytest
 HERE = pathlib.Path(__file__).resolve().parent
 
 
-@pytest.fixture(scope="session", name="shim")
-def fixture_shim(tmp_path_factory):
+@pytest.fixture(scope="session")
+def injector(tmp_path_factory):
     """Builds fail.c as a shared library."""
-    out = tmp_path_factory.mktemp("shim") / "fail.so"
+    out = tmp_path_factory.mktemp("injector") / "fail.so"
     subprocess.run(["cc", "-D_GNU_SOURCE", "-g", "-O1", "-Wall", "-Wextra",
                     "-Werror", "-shared", "-fPIC", "-o", out,
                     HERE / "fail.c"], check=True)

@@ -112,15 +112,16 @@ class Call:
 
 
 @contextlib.contextmanager
-def shared(shim):
-    """Yields a Control, and the environment that preloads the shim."""
+def shared(injector):
+    """Yields a Control, and the environment that preloads the injector."""
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-fail.") as file:
         os.fchmod(file.fileno(), 0o666)
         file.truncate(ctypes.sizeof(Control))
         mem = mmap.mmap(file.fileno(), 0)
         yield Control.from_buffer(mem), {
-            **os.environ, "LD_PRELOAD": str(shim), "FAIL_CONTROL": file.name,
-            "ASAN_OPTIONS": SANITIZER, "MALLOC_PERTURB_": "165"}
+            **os.environ, "LD_PRELOAD": str(injector),
+            "FAIL_CONTROL": file.name, "ASAN_OPTIONS": SANITIZER,
+            "MALLOC_PERTURB_": "165"}
 
 
 def calls_of(control, process, functions=ERRORS, thread=MAIN_THREAD):

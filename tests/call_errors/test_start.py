@@ -2,12 +2,10 @@
 """Whichever call fails during start-up, ddns-mux either logs the cause and
 exits with status 1, or serves normally. No process or PID file lock is left
 behind."""
-import contextlib
 import fcntl
 import os
 import re
 import signal
-import subprocess
 
 import pytest
 
@@ -15,19 +13,11 @@ import fake
 import mux
 import needs
 import wire
-from client import Closed, Tcp, Udp
-from daemon_util import is_running, update, wait_for
-from expect import SIGNED, check
 from injector import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
-                      each, shared)
+                      each)
+from start_rig import SYMPTOM, TIMEOUT_S, Run, explained, serve
 
-TIMEOUT_S = 60.0
 USER = "nobody" if needs.IS_ROOT else ""
-# glibc does not check its allocations in this function, which is called only
-# before serving begins.
-EXCUSED = "getpwnam"
-# This line is only a symptom; another must give the cause.
-SYMPTOM = r"worker \d+, pid \d+, exited with status"
 
 
 @pytest.fixture(scope="module", name="target")
@@ -36,99 +26,11 @@ def fixture_target():
         yield one
 
 
-class Run:
-    """One start with a call that fails."""
-
-    def __init__(self, shim, args, call=None):
-        self.args, self.call, self.shim = args, call, shim
-        self.process = self.log = self.control = None
-
-    def __enter__(self):
-        self.shared = shared(self.shim)
-        self.control, env = self.shared.__enter__()
-        if self.call:
-            self.control.arm(self.call)
-        self.process = subprocess.Popen(
-            [mux.BINARY, *self.args], env=env, stdin=subprocess.DEVNULL,
-            stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-            start_new_session=True)
-        self.log, self.out = (mux.Log(self.process.stderr),
-                              mux.Log(self.process.stdout))
-        return self
-
-    def __exit__(self, *exc):
-        for pid in self.control.pids():
-            if is_running(pid):
-                os.kill(pid, signal.SIGKILL)
-        self.process.wait()
-        self.shared.__exit__(*exc)
-
-    def is_ready(self):
-        """Waits until the daemon is ready (True) or has exited (False)."""
-        wanted = r"notice: ready"
-        with self.log.grown:
-            assert self.log.grown.wait_for(
-                lambda: self.log.find(wanted) or self.log.is_at_end,
-                TIMEOUT_S), "neither ready nor exited"
-        return self.log.find(wanted) is not None
-
-    def where(self):
-        done = subprocess.run(
-            ["addr2line", "-sfe", mux.BINARY, hex(self.control.site - 1)],
-            capture_output=True, text=True, check=False)
-        return (" ".join(done.stdout.split()) + " "
-                + self.control.origin.decode())
-
-    def check_gone(self):
-        self.process.wait(TIMEOUT_S)
-        wait_for(lambda: not any(map(is_running, self.control.pids())),
-                 "a process is still running", TIMEOUT_S)
-        assert self.control.bad_closes == 0, "invalid close()"
-
-    def is_excused(self):
-        return self.control.origin.decode().startswith(EXCUSED)
-
-    def check_failed_start(self):
-        """Asserts exit status 1 and a log line with the cause."""
-        self.check_gone()
-        self.log.thread.join(TIMEOUT_S)
-        text = "\n".join(self.log.lines)
-        if self.is_excused():
-            return
-        assert self.process.returncode == 1, self.process.returncode
-        assert not any(r in text for r in REPORTS), "sanitizer or assert report"
-        reasons = [line for line in self.log.lines
-                   if not re.search(r": (notice|info): |" + SYMPTOM, line)]
-        assert reasons or self.call.function == "write", "no reason"
-        assert not re.search(r"Success|Error 0", text), "errno 0 was logged"
-
-
-def serve(log):
-    """Checks updates over UDP and TCP. Retries, because a late failure may drop
-    one."""
-    for transport, connect in (("udp", Udp), ("tcp", Tcp)):
-        host, port = log.wait(rf"listening on {transport} (\S+):(\d+)",
-                              TIMEOUT_S).groups()
-        response = None
-        for _ in range(5):
-            request = update()
-            with contextlib.suppress(Closed), \
-                    connect((host, int(port))) as client:
-                if response := client.exchange(request, 2.0):
-                    break
-        check(response, request, SIGNED())
-
-
 def check_pidfile(path):
     if not path.exists():
         return
     with open(path, "rb") as file:
         fcntl.flock(file, fcntl.LOCK_EX | fcntl.LOCK_NB)
-
-
-def explained(run, cause):
-    return AssertionError(f"{repr(cause)[:200]}\n"
-                          f"at {run.where()}\n" + run.log.tail(25))
 
 
 def configuration(directory, target, **settings):
@@ -147,10 +49,10 @@ def check_clean_exit(run):
     assert not re.search("|".join((*REPORTS, SYMPTOM, "was killed")), text)
 
 
-def start(shim, file, call=None, pidfile=None):
+def start(injector, file, call=None, pidfile=None):
     """Runs the daemon in the foreground; returns whether call was reached."""
     args = ["-d", "-f", file] + (["-p", str(pidfile)] if pidfile else [])
-    with Run(shim, args, call) as run:
+    with Run(injector, args, call) as run:
         try:
             if run.is_ready():
                 serve(run.log)
@@ -165,9 +67,9 @@ def start(shim, file, call=None, pidfile=None):
             raise explained(run, cause) from cause
 
 
-def counted_calls(shim, args, process, functions=ERRORS):
+def counted_calls(injector, args, process, functions=ERRORS):
     """All calls of a start in which nothing fails."""
-    with Run(shim, args) as run:
+    with Run(injector, args) as run:
         assert run.is_ready(), run.log.tail()
         return calls_of(run.control, process, functions)
 
@@ -179,16 +81,16 @@ NOT_LOG = [f for f in ERRORS if f != "write"]
 @pytest.mark.parametrize("process, functions, workers", [
     (PARENT, NOT_LOG, 2), (READER, ERRORS, 1), (WORKER, ERRORS, 1)],
     ids=["parent", "reader", "worker"])
-def test_foreground_start_serves_or_exits_1(shim, target, tmp_path, process,
+def test_foreground_start_serves_or_exits_1(injector, target, tmp_path, process,
                                             functions, workers):
     """Covers a parent of two workers, the file reader, and a single worker."""
     file = configuration(tmp_path, target, workers=workers)
     args = ["-d", "-f", file, "-p", str(tmp_path / "pid")]
-    calls = counted_calls(shim, args, process, functions)
+    calls = counted_calls(injector, args, process, functions)
 
     def attempt(call):
         pidfile = tmp_path / f"{call.process}-{call.function}-{call.n}.pid"
-        return start(shim, file, call, pidfile)
+        return start(injector, file, call, pidfile)
     each(attempt, calls)
 
 
@@ -197,8 +99,8 @@ DETACHED = ["chdir", "dup2", "fcntl", "fork", "open", "pipe", "read",
             "setsid"]
 
 
-def detach(shim, file, pidfile, call=None):
-    with Run(shim, ["-f", file, "-p", str(pidfile)], call) as run:
+def detach(injector, file, pidfile, call=None):
+    with Run(injector, ["-f", file, "-p", str(pidfile)], call) as run:
         try:
             status = run.process.wait(TIMEOUT_S)
             if status == 0:
@@ -217,15 +119,16 @@ def detach(shim, file, pidfile, call=None):
 
 @pytest.mark.parametrize("process", [0, 2, 3],
                          ids=["launcher", "parent", "worker"])
-def test_background_start_serves_or_exits_1(shim, target, tmp_path, process):
+def test_background_start_serves_or_exits_1(injector, target, tmp_path,
+                                            process):
     """Covers the launching process, the parent and a worker."""
     file = configuration(tmp_path, target)
-    counted = detach(shim, file, tmp_path / "pid")
+    counted = detach(injector, file, tmp_path / "pid")
     calls = calls_of(counted, process, DETACHED)
 
     def attempt(call):
         pidfile = tmp_path / f"{call.process}-{call.function}-{call.n}.pid"
-        return detach(shim, file, pidfile, call)
+        return detach(injector, file, pidfile, call)
     each(attempt, calls)
 
 
@@ -250,12 +153,12 @@ def full_configuration(directory):
     return str(file)
 
 
-def test_check_prints_everything_or_exits_1(shim, tmp_path):
+def test_check_prints_everything_or_exits_1(injector, tmp_path):
     """-nv prints the whole configuration, or exits with status 1."""
     file = full_configuration(tmp_path)
 
     def check_file(call=None):
-        with Run(shim, ["-nv", "-f", file], call) as run:
+        with Run(injector, ["-nv", "-f", file], call) as run:
             try:
                 run.out.thread.join(TIMEOUT_S)
                 if run.process.wait(TIMEOUT_S) != 0:
@@ -279,11 +182,11 @@ def test_check_prints_everything_or_exits_1(shim, tmp_path):
 PARENT_CALLS = ["fcntl", "fork", "mmap", "pipe", "socketpair"]
 
 
-def restart(shim, target, call, directory):
+def restart(injector, target, call, directory):
     """Kills the only worker, and checks that it is replaced although call
     fails."""
     file = configuration(directory, target)
-    with Run(shim, ["-d", "-f", file]) as run:
+    with Run(injector, ["-d", "-f", file]) as run:
         try:
             assert run.is_ready()
             run.control.arm(call or Call(PARENT, "fork", 0, 0),
@@ -299,11 +202,11 @@ def restart(shim, target, call, directory):
             raise explained(run, cause) from cause
 
 
-def test_worker_restart_survives_any_failure(shim, target, tmp_path):
-    calls = restart(shim, target, None, tmp_path)
+def test_worker_restart_survives_any_failure(injector, target, tmp_path):
+    calls = restart(injector, target, None, tmp_path)
 
     def attempt(call):
         directory = tmp_path / f"{call.function}-{call.n}"
         directory.mkdir()
-        return restart(shim, target, call, directory)
+        return restart(injector, target, call, directory)
     each(attempt, calls)

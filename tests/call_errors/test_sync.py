@@ -11,7 +11,7 @@ import wire
 from authority import ZoneServer
 from injector import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
 from mux import LONG_DEADLINE, Mux
-from test_update import Rig
+from update_rig import Rig
 
 SYNC_THREAD = TARGET_THREAD + 2
 
@@ -21,7 +21,7 @@ class SyncedRig(Rig):
 
     def __enter__(self):
         with contextlib.ExitStack() as stack:
-            self.control, env = stack.enter_context(shared(self.shim))
+            self.control, env = stack.enter_context(shared(self.injector))
             self.servers = [stack.enter_context(ZoneServer(label, [wire.ZONE]))
                             for label in ("t0", "t1")]
             self.mux = stack.enter_context(Mux(
@@ -65,8 +65,8 @@ class SyncedRig(Rig):
 
 
 @needs.ptrace  # to count the worker's descriptors
-def test_pass_repairs_a_restored_target(shim):
-    with SyncedRig(shim, "udp to udp") as rig:
+def test_pass_repairs_a_restored_target(injector):
+    with SyncedRig(injector, "udp to udp") as rig:
         restored = rig.servers[1]
         rig.serve_normally()
         backup = dict(restored.zones)
@@ -84,8 +84,8 @@ def test_pass_repairs_a_restored_target(shim):
 
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
-def test_acknowledged_update_is_on_both_targets(shim, thread):
-    with SyncedRig(shim, "udp to udp") as rig:
+def test_acknowledged_update_is_on_both_targets(injector, thread):
+    with SyncedRig(injector, "udp to udp") as rig:
         def serve():
             rig.serve_next()
             has_failed = rig.control.has_failed

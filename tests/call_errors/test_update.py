@@ -1,9 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Whichever call fails during an update, the client gets a correct response or
 none, and the next update succeeds."""
-import contextlib
 import errno
-import os
 import time
 
 import pytest
@@ -11,113 +9,14 @@ import pytest
 import fake
 import needs
 import wire
-from client import Closed, Tcp, Udp
-from daemon_util import update, wait_for
+from client import Tcp
 from expect import SIGNED, check
-from injector import (ERRORS, MAIN_THREAD, REPORTS, TARGET_THREAD, WORKER, Call,
-                      calls_of, each, shared)
-from mux import LONG_DEADLINE, SHORT_MS, Mux
+from injector import (ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call,
+                      calls_of, each)
+from mux import SHORT_MS
+from update_rig import SCENARIOS, Rig
 
-TIMEOUT_S = 20.0
 N_MAX = 100
-SCENARIOS = {
-    "udp to udp": (Udp, "udp"),
-    "udp to tcp": (Udp, "tcp"),
-    "tcp to tcp": (Tcp, "udp"),
-}
-
-
-class Rig:
-    """One worker, one target, and updates one at a time. An update may have to
-    wait for the recovery from an injected failure."""
-
-    def __init__(self, shim, scenario, **target_settings):
-        self.target_settings = target_settings
-        self.connect, self.transport = SCENARIOS[scenario]
-        self.shim, self.serial = shim, 0
-
-    def __enter__(self):
-        with contextlib.ExitStack() as stack:
-            self.control, env = stack.enter_context(shared(self.shim))
-            self.one = stack.enter_context(fake.FakeTarget("one"))
-            group = self.one.config(transport=self.transport,
-                                    **self.target_settings)
-            self.mux = stack.enter_context(Mux(
-                [group], popen=dict(env=env), unconfirmed="servfail",
-                **LONG_DEADLINE))
-            self.stack = stack.pop_all()
-        return self
-
-    def __exit__(self, *exc):
-        self.control.n = 0
-        self.stack.__exit__(*exc)
-        if exc[0] is None:
-            self.check_log()
-
-    def check_log(self):
-        text = "\n".join(self.mux.log.lines)
-        assert not any(r in text for r in REPORTS), text[-4000:]
-        assert "exited with status" not in text, text[-4000:]
-        assert self.control.bad_closes == 0, "invalid close()"
-
-    def server(self):
-        return self.mux.udp if self.connect is Udp else self.mux.tcp
-
-    def request(self):
-        self.serial += 1
-        return update(f"h{self.serial}")
-
-    def has_arrived(self, owner):
-        return any(r.owner == owner for r in self.one.received)
-
-    def exchange(self, request):
-        """Returns the response, or None if an injected failure lost it."""
-        deadline = time.monotonic() + TIMEOUT_S
-        with contextlib.suppress(Closed), self.connect(self.server()) as client:
-            client.send(request)
-            while time.monotonic() < deadline:
-                if response := client.receive(0.3):
-                    return response
-                if self.control.has_failed:
-                    return None
-        assert self.control.has_failed, "no response, but no call failed"
-        return None
-
-    def serve(self):
-        self.one.disconnect()  # so that the update needs a new connection
-        self.serve_next()
-
-    def serve_next(self):
-        request = self.request()
-        response = self.exchange(request)
-        rcode = None if response is None else wire.parse(response).rcode
-        if rcode == wire.NOERROR or not self.control.has_failed:
-            check(response, request, SIGNED())
-            assert self.has_arrived(f"h{self.serial}"), "false NOERROR"
-        else:
-            assert rcode in (None, wire.SERVFAIL), rcode
-
-    def is_up(self):
-        """True if updates succeed. A target stays down until it is probed."""
-        response = self.exchange(self.request())
-        return wire.parse(response).rcode == wire.NOERROR
-
-    def serve_normally(self):
-        """Checks an update without failures. Does not disconnect first: if a
-        new connection closes before its first response, the mux does not
-        retry."""
-        self.control.n = self.control.has_failed = 0
-        self.serve_next()
-
-    def recover(self):
-        """A failure may have marked the target down until the next probe."""
-        self.control.n = self.control.has_failed = 0
-        wait_for(self.is_up, "the target stays down")
-        self.serve_normally()
-
-    def descriptors(self):
-        """Returns the number of the worker's open descriptors."""
-        return len(os.listdir(f"/proc/{self.control.pid[WORKER]}/fd"))
 
 
 def every_call(rig, thread):
@@ -144,8 +43,8 @@ def every_call(rig, thread):
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
-def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
-    with Rig(shim, scenario) as rig:
+def test_no_failure_causes_a_wrong_response(injector, scenario, thread):
+    with Rig(injector, scenario) as rig:
         rig.serve_normally()
         before = rig.descriptors()
         assert every_call(rig, thread) > 15
@@ -156,17 +55,17 @@ def test_no_failure_causes_a_wrong_response(shim, scenario, thread):
 @pytest.mark.parametrize("scenario", SCENARIOS)
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
-def test_first_update_survives_any_failure(shim, scenario, thread):
+def test_first_update_survives_any_failure(injector, scenario, thread):
     """Uses a new daemon per call, to cover one-time initialisation. Does not
     disconnect, because a health check may be in flight."""
-    with Rig(shim, scenario) as rig:
+    with Rig(injector, scenario) as rig:
         rig.control.arm(Call(WORKER, "memory", 0, 0, thread),
                         reset_counts=True)
         rig.serve_next()
         calls = calls_of(rig.control, WORKER, thread=thread)
 
     def attempt(call):
-        with Rig(shim, scenario) as rig:
+        with Rig(injector, scenario) as rig:
             rig.control.arm(call, reset_counts=True)
             rig.serve_next()
             has_failed = rig.control.has_failed
@@ -189,24 +88,24 @@ def serve_despite(rig, call):
     ("udp to udp", "sendmsg"), ("udp to tcp", "send")])
 @pytest.mark.parametrize("error", [errno.EAGAIN, errno.EINTR, errno.ENOBUFS,
                                    errno.ENOMEM], ids=errno.errorcode.get)
-def test_transient_send_error_is_retried(shim, scenario, function, error):
-    with Rig(shim, scenario) as rig:
+def test_transient_send_error_is_retried(injector, scenario, function, error):
+    with Rig(injector, scenario) as rig:
         serve_despite(rig, Call(WORKER, function, 1, error, TARGET_THREAD))
 
 
-def test_broken_connection_is_retried_immediately(shim):
+def test_broken_connection_is_retried_immediately(injector):
     """After EPIPE, the update is resent on a new connection without waiting for
     another event."""
-    with Rig(shim, "udp to tcp") as rig:
+    with Rig(injector, "udp to tcp") as rig:
         serve_despite(rig,
                       Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
 
 
 @pytest.mark.parametrize("error", [errno.EMFILE, errno.ENFILE, errno.ENOMEM,
                                    errno.ENOBUFS], ids=errno.errorcode.get)
-def test_accept_backs_off(shim, error):
+def test_accept_backs_off(injector, error):
     """accept() is retried at most ten times a second; UDP is still served."""
-    with Rig(shim, "udp to udp") as rig:
+    with Rig(injector, "udp to udp") as rig:
         rig.control.is_persistent = 1
         started = time.monotonic()
         rig.control.arm(Call(WORKER, "accept", 1, error),
@@ -231,8 +130,8 @@ def n_failing(rig, thread):
     assert n > 1, "libcrypto made no allocation"
 
 
-def test_forged_response_is_never_accepted(shim):
-    with Rig(shim, "udp to udp", timeout_ms=SHORT_MS) as rig:
+def test_forged_response_is_never_accepted(injector):
+    with Rig(injector, "udp to udp", timeout_ms=SHORT_MS) as rig:
         rig.serve_normally()
         rig.one.reset(fake.custom_reply(key=fake.FOREIGN_KEY))
         for _ in n_failing(rig, TARGET_THREAD):
@@ -243,8 +142,8 @@ def test_forged_response_is_never_accepted(shim):
         rig.recover()
 
 
-def test_forged_update_is_never_forwarded(shim):
-    with Rig(shim, "udp to udp") as rig:
+def test_forged_update_is_never_forwarded(injector):
+    with Rig(injector, "udp to udp") as rig:
         rig.serve_normally()
         rig.one.reset()
         for _ in n_failing(rig, MAIN_THREAD):

@@ -5,12 +5,14 @@ import contextlib
 import os
 import re
 import signal
+import socket
 import time
 
+import mux
 import wire
 from client import TIMEOUT_S, Udp
 from expect import SIGNED, check
-from mux import is_running  # noqa: F401
+from namespace import free_port
 from wire import address, golden, sign
 
 
@@ -74,3 +76,51 @@ def wait_for_counters(daemon, condition):
         found = counters(daemon)
         return found if condition(found) else None
     return wait_for(poll, "unexpected counter values")
+
+
+class Detached:
+    """A ddns-mux in the background, on a port chosen in advance."""
+
+    def __init__(self, directory, target, **settings):
+        self.server = "127.0.0.1", free_port()
+        self.pid_file = directory / "ddns-mux.pid"
+        text = mux.config_text(
+            [target], listen_udp="{}:{}".format(*self.server),
+            listen_tcp="{}:{}".format(*self.server), workers=2, **settings)
+        self.file = mux.write_secret(directory / "ddns-mux.conf", text)
+
+    def start(self):
+        return mux.run("-f", str(self.file), "-p", str(self.pid_file))
+
+    def __enter__(self):
+        done = self.start()
+        assert done.returncode == 0, done.stderr
+        self.pid = int(self.pid_file.read_text())
+        return self
+
+    def __exit__(self, *exc):
+        if mux.is_running(self.pid):
+            os.kill(self.pid, signal.SIGTERM)
+        try:
+            wait_for(lambda: not mux.is_running(self.pid), "did not stop")
+        except AssertionError:
+            for pid in [*mux.children(self.pid), self.pid]:
+                os.kill(pid, signal.SIGKILL)
+            raise
+
+
+class Syslog:
+    """A listener on /dev/log in this thread's mount namespace."""
+
+    def __init__(self):
+        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
+        self.sock.bind("/dev/log")
+        self.sock.settimeout(TIMEOUT_S)
+
+    def wait(self, word):
+        while word not in self.sock.recv(4096).decode():
+            pass
+
+    def close(self):
+        self.sock.close()
+        os.unlink("/dev/log")

@@ -8,6 +8,7 @@ import ipaddress
 import json
 import math
 import re
+import runpy
 import shlex
 import subprocess
 import threading
@@ -17,6 +18,7 @@ import pytest
 import guide
 import status_check
 from hosts import LIMIT, Host, Network
+from mux import ROOT
 from servers import (CONFLICT_MODES, kea_reads_secret_files, name_change,
                      wait_until)
 
@@ -32,6 +34,7 @@ MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2_SECRET = "/etc/kea/ddns.secret"
 D2 = "kea-dhcp-ddns-server"
+INIT = "ddns-muxctl init --zone example.org "
 UPDATE_TIMEOUT_S = 6  # as long as Kea tries one entry of dns-servers
 
 # Prerequisites of the guides: servers that have the zones but allow no updates
@@ -75,7 +78,7 @@ FAILURES = {
 
 
 def one_site(module):
-    """Returns a mark that keeps a module's users of fixture_base in one
+    """Returns a mark that keeps a module's users of the fixture "site" in one
     process, because the set-up is slow."""
     return pytest.mark.xdist_group(module)
 
@@ -99,6 +102,14 @@ def follows(*sections, state="OK"):
             site.check_status(state)
         return followed
     return decorate
+
+
+def followed_sections():
+    """Returns the sections that any test of the guides names in follows().
+    Evaluates their files, because pytest may have collected only one."""
+    for path in ROOT.glob("tests/e2e/docs/test_real_*.py"):
+        runpy.run_path(str(path))
+    return set(FOLLOWED)
 
 
 def with_long_timeouts(path, text):
@@ -492,21 +503,15 @@ def quick_start(site):
 BASE = ("README 1", "README 2", "README 3")
 
 
-@pytest.fixture(scope="module", name="base")
-def fixture_base():
-    with contextlib.ExitStack() as stack:
-        yield set_up(Site(stack))
-
-
-@pytest.fixture(name="site")
-def fixture_site(base):
-    base.mark()
-    yield base
-    base.restore()
-
-
 def holds(host, name, kind="A"):
     return host.run(f"dig +short @127.0.0.1 {name} {kind}").split()
+
+
+def metadata(host):
+    """All that "export powerdns" may change on a host, as text."""
+    return host.run("sqlite3 /var/lib/powerdns/pdns.sqlite3 'SELECT * FROM "
+                    "domainmetadata; SELECT * FROM tsigkeys'; "
+                    "cat /etc/powerdns/pdns.d/*")
 
 
 def bypass(site, number, label, address):
@@ -587,12 +592,6 @@ class Leases:
         if failure[0] is None:
             self.settle()
             self.check()
-
-
-@pytest.fixture(name="empty_site")
-def fixture_empty_site():
-    with contextlib.ExitStack() as exit_stack:
-        yield Site(exit_stack)
 
 
 def one_more_target(old, part):

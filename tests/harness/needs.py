@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""What a container or an ordinary user may lack. Each condition is a mark that
-skips a test, with a reason that check.sh prints."""
+"""What a host, a container or an ordinary user may lack. Each condition is a
+mark that skips a test, with a reason that check.sh prints."""
 import os
 import pathlib
 import re
+import shutil
 import socket
 import subprocess
 
@@ -78,3 +79,4 @@ ptrace = condition(IS_ROOT and has_capabilities(CAP_SYS_PTRACE),
 raw_sockets = condition(has_capabilities(CAP_NET_RAW),
                         "no permission to forge packets (CAP_NET_RAW)")
 ipv6 = condition(has_ipv6(), "no IPv6 on the loopback interface")
+tofu = condition(shutil.which("tofu"), "no OpenTofu: Debian has none")

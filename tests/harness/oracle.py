@@ -13,10 +13,16 @@ import struct
 import dns.exception
 import dns.message
 import dns.name
+import dns.query
+import dns.rdatatype
 import dns.rdtypes.ANY.TSIG
 import dns.tsig
+import dns.xfr
+import dns.zone
 
 import wire
+from client import TIMEOUT_S
+from wire import GOLDEN_KEY, ZONE
 
 LDNS_ALGORITHMS = {"hmac-md5.sig-alg.reg.int", "hmac-sha1", "hmac-sha256",
                    "hmac-sha512"}
@@ -185,3 +191,16 @@ def check_forwarded(copy, key, request):
     check_mac(copy, key)
     for records in RECORDS:
         assert records(copy) == records(request), records.__name__
+
+
+def transfer(daemon, rtype="AXFR", serial=None, key=GOLDEN_KEY, origin=ZONE):
+    """Transfers the zone with dnspython, which verifies TSIG; returns its
+    names."""
+    got = dns.zone.Zone(origin)
+    host, port = daemon.tcp
+    query, _ = dns.xfr.make_query(got, serial=serial,
+                                  keyring=keyring(key))
+    assert query.question[0].rdtype == dns.rdatatype.from_text(rtype)
+    dns.query.inbound_xfr(host, got, query, port, timeout=TIMEOUT_S,
+                          lifetime=TIMEOUT_S)
+    return {str(name) for name in got}

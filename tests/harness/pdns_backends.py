@@ -282,8 +282,8 @@ lmdb-sync-mode=nosync
             self.provision()
 
 
-@pytest.fixture(name="backends", scope="module", autouse=True)
-def fixture_backends():
+@contextlib.contextmanager
+def registered():
     """Adds the backends to the rig's kinds of server. A database server is
     started when a test first needs it."""
     with contextlib.ExitStack() as stack, \

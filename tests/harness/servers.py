@@ -638,6 +638,26 @@ class Yadifa(DnsServer):
 KINDS = {"pdns": PowerDNS, "bind": Bind, "knot": Knot}
 
 
+def with_dnsproxy(server, stack):
+    """Makes a Knot forward the queries that would get NXDOMAIN to a PowerDNS.
+    Takes effect when it next starts."""
+    other = stack.enter_context(
+        PowerDNS(server.dir / "other", [random_key("other.")], [FORWARD]))
+    server.TEMPLATE = server.TEMPLATE.replace("template:", """\
+mod-dnsproxy:
+  - id: other
+    remote: other
+    catch-nxdomain: on
+template:""").replace("acl:\n", f"""\
+remote:
+  - id: other
+    address: {HOST}@{other.port}
+acl:
+""").replace("    zonefile-sync", """\
+    global-module: mod-dnsproxy/other
+    zonefile-sync""")
+
+
 class Dnsdist(Server):
     """dnsdist; rules is its configuration apart from the listening address."""
 

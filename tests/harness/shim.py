@@ -8,8 +8,6 @@ import pathlib
 import subprocess
 import tempfile
 
-import pytest
-
 HERE = pathlib.Path(__file__).resolve().parent
 FRAME_PIPE = 0xffffffff  # an fd for send_line(): the pipe of the statistics
 CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "socket")
@@ -69,11 +67,6 @@ def build(directory):
     return out
 
 
-@pytest.fixture(scope="session", name="library")
-def fixture_library(tmp_path_factory):
-    return build(tmp_path_factory.mktemp("shim"))
-
-
 @contextlib.contextmanager
 def controlled(library):
     """Yields a Control. Pass shim.popen to Mux to preload the shim."""
@@ -83,10 +76,4 @@ def controlled(library):
         control.popen = dict(env={
             **os.environ, "LD_PRELOAD": str(library),
             "SHIM_CONTROL": file.name})
-        yield control
-
-
-@pytest.fixture(name="shim")
-def fixture_shim(library):
-    with controlled(library) as control:
         yield control

@@ -18,7 +18,6 @@ import dns.query
 import dns.rdatatype
 import dns.tsig
 import dns.zonefile
-import pytest
 
 import guide
 import mux
@@ -195,6 +194,7 @@ CLASSES = {**servers.KINDS, "pdns": PowerDNS, "tuned-pdns": TunedPowerDNS,
            "inline-bind": InlineBind, "signed-knot": SignedKnot,
            "api-pdns": ApiPowerDNS, "rndc-bind": RndcBind,
            "uncached-pdns": UncachedPowerDNS}
+SIGNERS = {"pdns": SignedPowerDNS, "bind": InlineBind, "knot": SignedKnot}
 
 
 def reconfigure(server, old="", new=""):
@@ -548,9 +548,3 @@ class Rig:
             new = observe(server)
             assert new == old, (
                 server.name, new ^ old if isinstance(old, set) else (old, new))
-
-
-@pytest.fixture(name="rig")
-def fixture_rig(stack, tmp_path_factory):
-    # A short path: servers create sockets there.
-    return Rig(stack, tmp_path_factory.mktemp("rig"))

@@ -6,15 +6,20 @@ import itertools
 import socket
 import types
 
+import kea_updates
 import wire
 from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import FakeTarget
 from mux import ENDLESS_MS, NO_RATE_LIMIT, Mux
-from wire import ANY, SERVFAIL, address, golden, message, rr, sign
+from wire import ANY, NOERROR, SERVFAIL, address, golden, message, rr, sign
 
 H1 = "h1." + wire.ZONE
 FAILED = SIGNED(SERVFAIL)
+
+DOWN = r"target {}: down(.*)"
+UP = r"target {}: up"
+AVAILABLE = dict(require_confirmation="available")
 
 
 @contextlib.contextmanager
@@ -84,3 +89,18 @@ def full_backlog(stack, label):
         sock.setblocking(False)
         sock.connect_ex(("127.0.0.1", target.port))
     return target
+
+
+def send(daemon, client, kind="add", code=NOERROR):
+    """Sends an update and checks its RCODE. Returns its log line, which is
+    written once all targets have finished."""
+    start = daemon.mark()
+    request = kea_updates.fresh(kind)
+    check(client.exchange(request), request, SIGNED(code))
+    return daemon.wait_update(client, start=start)
+
+
+def always(target, behaviour):
+    """Sets the behaviour for forwarded updates and for probes."""
+    target.reset(behaviour)
+    target.own_default = behaviour

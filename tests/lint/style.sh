@@ -56,6 +56,9 @@ for f in conf/openbsd/pkg/*.rc conf/freebsd/files/*.in; do
 done
 
 flake8 tests >&2 || error "flake8 has found errors"
+found=$(grep -rnE --include='*.py' '^ *(from|import) ([^#]*[ .(])?test_' \
+    tests || true)
+[ -z "$found" ] || error "move what test files share to tests/harness: $found"
 
 # These scripts may run as root. Without -I, Python takes modules from the
 # current directory and from PYTHONPATH.

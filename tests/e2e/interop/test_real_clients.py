@@ -12,7 +12,6 @@ from pathlib import Path
 from types import SimpleNamespace
 
 import dns.message
-import dns.name
 import dns.query
 import dns.rcode
 import dns.tsig
@@ -23,14 +22,12 @@ import guide
 import needs
 from hosts import DhcpClient
 from mux import CTL, run, write_secret
-from muxctl.test_real_compare import SERVERS
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Dnsdist,
                      Server, Updater, find_program, key_text, random_key,
                      unconfined, wait_until)
+from sync_rig import SIGNERS
 
-needs_tofu = pytest.mark.skipif(not shutil.which("tofu"),
-                                reason="no OpenTofu: Debian has none")
 needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
                                    reason="no Traefik: Debian has none")
 needs_dhcpd = pytest.mark.skipif(
@@ -88,7 +85,7 @@ class Env:
 def fixture_servers(tmp_path_factory):
     directory = tmp_path_factory.mktemp("clients")
     with contextlib.ExitStack() as exit_stack:
-        yield [exit_stack.enter_context(SERVERS["pdns"](
+        yield [exit_stack.enter_context(SIGNERS["pdns"](
             directory / name, [random_key(f"mux-{name}.")],
             zones=[FORWARD, REVERSE4, "example.net."]))
             for name in ("pdns-1", "pdns-2")]
@@ -361,10 +358,10 @@ def test_external_dns_and_octodns_requests_work(env, tmp_path):
     assert "octodns" in names_of(env.port)
 
 
-@pytest.mark.parametrize("kind", SERVERS)
+@pytest.mark.parametrize("kind", SIGNERS)
 def test_large_zone_is_transferred(tmp_path, start, kind):
     """The zone needs several messages."""
-    server = SERVERS[kind](tmp_path / kind, [random_key("mux.")], [FORWARD])
+    server = SIGNERS[kind](tmp_path / kind, [random_key("mux.")], [FORWARD])
     hosts = {f"h{i}" for i in range(500)}
     with server:
         daemon = start([server.as_target(kind)], [KEY])
@@ -439,7 +436,7 @@ resource "dns_a_record_set" "www" {
 """
 
 
-@needs_tofu
+@needs.tofu
 @pytest.mark.large_package
 def test_terraform_reads_back_its_records(env, tmp_path):
     """Uses OpenTofu with Terraform's DNS provider."""

@@ -13,7 +13,7 @@ import time
 import pytest
 
 import mux
-from interop.test_real_kea import KEA_KEY, lease
+from kea_records import KEA_KEY, lease
 from relay import Link
 from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
                      free_port, name_change, random_key, send_update,

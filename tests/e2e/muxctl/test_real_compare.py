@@ -10,14 +10,13 @@ import dns.query
 import pytest
 
 import mux
-from muxctl.test_compare import muxctl
+from mux import muxctl
 from servers import (FORWARD, HOST, START_TIMEOUT, Updater, random_key,
                      wait_until)
-from sync_rig import InlineBind, SignedKnot, SignedPowerDNS, lookup, values
+from sync_rig import SIGNERS, lookup, values
 
 KEY = random_key("compare.")
 NSUPDATE = Updater("nsupdate", "tcp")
-SERVERS = {"pdns": SignedPowerDNS, "bind": InlineBind, "knot": SignedKnot}
 
 
 def is_signed(server):
@@ -31,7 +30,7 @@ def fixture_servers(tmp_path):
     with contextlib.ExitStack() as exit_stack:
         found = {name: exit_stack.enter_context(server(
             tmp_path / name, [KEY], zones=[FORWARD]))
-            for name, server in SERVERS.items()}
+            for name, server in SIGNERS.items()}
         for server in found.values():
             wait_until(lambda s=server: is_signed(s), START_TIMEOUT,
                        f"{server} has signed the zone")
@@ -64,7 +63,7 @@ def fixture_update(servers, tmp_path):
 def test_dry_run_output_resolves_all_differences(compare, update):
     """compare lists differences of many types, and applying the output of "sync
     --dry-run" removes them all."""
-    for name in SERVERS:
+    for name in SIGNERS:
         update(name, "update add same.example.org 300 A 192.0.2.1",
                "update add alias.example.org 300 CNAME same.example.org")
     assert compare().stdout == ""
@@ -113,7 +112,7 @@ def test_signed_zones_are_synced(servers, tmp_path):
         assert values(lookup(server.port, host, "CNAME")) == [f"new.{FORWARD}"]
 
 
-@pytest.mark.parametrize("name", SERVERS)
+@pytest.mark.parametrize("name", SIGNERS)
 def test_refused_transfer_is_explained(servers, tmp_path, name):
     """The message gives the same remedy for every server."""
     targets = as_targets(servers)

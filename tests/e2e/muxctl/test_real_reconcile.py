@@ -13,10 +13,10 @@ import pytest
 import mux
 import namespace
 from client import TIMEOUT_S
-from muxctl.test_compare import muxctl
+from daemon_util import Syslog
+from mux import muxctl
 from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
 from sync_rig import data, stamp_owner, version
-from system.test_host_faults import Syslog
 
 KEY = random_key("mux.")
 CLIENT_KEY = random_key("client.")

@@ -16,11 +16,10 @@ import mux
 import needs
 import wire
 from client import TIMEOUT_S, Closed, Tcp, Udp
-from daemon_util import (assert_responds, descriptors, is_running, update,
-                         wait_for)
+from daemon_util import assert_responds, descriptors, update, wait_for
 from expect import SIGNED, check
 from fake import Gate
-from mux import NO_DEADLINE
+from mux import NO_DEADLINE, is_running
 from namespace import free_port
 from servers import find_program
 from wire import Key, address, golden, sign

@@ -16,10 +16,9 @@ import mux
 import needs
 import wire
 from client import Tcp
-from daemon_util import assert_responds, is_running, wait_for
+from daemon_util import Detached, assert_responds, wait_for
 from expect import SIGNED, check
-from mux import children, run
-from namespace import free_port
+from mux import children, is_running, run
 from wire import address, message, sign
 
 
@@ -299,37 +298,6 @@ def logging_roles(daemon):
 
 
 # Daemonisation
-
-
-class Detached:
-    """A ddns-mux in the background, on a port chosen in advance."""
-
-    def __init__(self, directory, target, **settings):
-        self.server = "127.0.0.1", free_port()
-        self.pid_file = directory / "ddns-mux.pid"
-        text = mux.config_text(
-            [target], listen_udp="{}:{}".format(*self.server),
-            listen_tcp="{}:{}".format(*self.server), workers=2, **settings)
-        self.file = mux.write_secret(directory / "ddns-mux.conf", text)
-
-    def start(self):
-        return run("-f", str(self.file), "-p", str(self.pid_file))
-
-    def __enter__(self):
-        done = self.start()
-        assert done.returncode == 0, done.stderr
-        self.pid = int(self.pid_file.read_text())
-        return self
-
-    def __exit__(self, *exc):
-        if is_running(self.pid):
-            os.kill(self.pid, signal.SIGTERM)
-        try:
-            wait_for(lambda: not is_running(self.pid), "did not stop")
-        except AssertionError:
-            for pid in [*children(self.pid), self.pid]:
-                os.kill(pid, signal.SIGKILL)
-            raise
 
 
 @pytest.fixture(name="detached")

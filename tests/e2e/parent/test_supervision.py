@@ -18,8 +18,8 @@ import namespace
 import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import assert_responds, is_running, update, wait_for
-from mux import run
+from daemon_util import assert_responds, update, wait_for
+from mux import is_running, run
 
 # Time limit for events that should be immediate.
 PROMPT_S = 2.0

@@ -16,11 +16,9 @@ import pytest
 from guide import explained
 from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
-                     random_key, wait_until, without_metadata)
+                     random_key, wait_until, with_dnsproxy, without_metadata)
 from sync_rig import InlineBind, marker
-from target.test_real_targets import fixture_group
 
-assert fixture_group
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
 
@@ -163,24 +161,6 @@ def with_lua_policy(server, stack, condition):
     script.write_text("function updatepolicy(r)\n"
                       f"  return {condition}\nend\n")
     server.TEMPLATE += f"lua-dnsupdate-policy-script={script}\n"
-
-
-def with_dnsproxy(server, stack):
-    other = stack.enter_context(
-        PowerDNS(server.dir / "other", [random_key("other.")], [FORWARD]))
-    server.TEMPLATE = server.TEMPLATE.replace("template:", """\
-mod-dnsproxy:
-  - id: other
-    remote: other
-    catch-nxdomain: on
-template:""").replace("acl:\n", f"""\
-remote:
-  - id: other
-    address: {HOST}@{other.port}
-acl:
-""").replace("    zonefile-sync", """\
-    global-module: mod-dnsproxy/other
-    zonefile-sync""")
 
 
 def without_required_key(server, stack):

@@ -6,38 +6,21 @@ import threading
 import time
 
 import dns.exception
-import dns.query
-import dns.rdatatype
-import dns.xfr
-import dns.zone
 import pytest
 
-import oracle
 import wire
 from authority import Primary, host, zone
 from client import TIMEOUT_S, Closed
 from daemon_util import wait_for_counters
 from expect import BARE, SIGNED, check
-from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA,
-                  ZONE, message, question, rr, sign)
+from oracle import transfer
+from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA, ZONE,
+                  message, question, rr, sign)
 
 pytestmark = pytest.mark.protocol
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 BIG = [rr(f"t{i}.{ZONE}", wire.TXT, rdata=b"\xff" + bytes(255))
        for i in range(230)]
-
-
-def transfer(daemon, rtype="AXFR", serial=None, key=GOLDEN_KEY, origin=ZONE):
-    """Transfers the zone with dnspython, which verifies TSIG; returns its
-    names."""
-    got = dns.zone.Zone(origin)
-    host_, port = daemon.tcp
-    query, _ = dns.xfr.make_query(got, serial=serial,
-                                  keyring=oracle.keyring(key))
-    assert query.question[0].rdtype == dns.rdatatype.from_text(rtype)
-    dns.query.inbound_xfr(host_, got, query, port, timeout=TIMEOUT_S,
-                          lifetime=TIMEOUT_S)
-    return {str(name) for name in got}
 
 
 def xfr_query(rtype=AXFR):

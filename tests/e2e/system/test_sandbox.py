@@ -18,11 +18,10 @@ import namespace
 import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import (assert_responds, is_running, proc_status, update,
-                         wait_for)
+from daemon_util import assert_responds, proc_status, update, wait_for
 from expect import SIGNED, check
 from fake import Gate
-from mux import NO_DEADLINE, Mux
+from mux import NO_DEADLINE, Mux, is_running
 
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,

@@ -2,7 +2,6 @@
 """nsupdate and knsupdate update PowerDNS, BIND and Knot through ddns-mux. The
 resulting zones are compared by AXFR."""
 
-import contextlib
 import itertools
 
 import pytest
@@ -10,11 +9,9 @@ import pytest
 import wire
 from client import Tcp
 from expect import SIGNED, check
-from servers import (FORWARD, HOST, KINDS, Updater, random_key, wait_until,
-                     without_metadata)
+from server_group import ALGORITHMS
+from servers import FORWARD, HOST, KINDS, Updater, random_key
 
-ALGORITHMS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
-              "hmac-sha384", "hmac-sha512"]
 CLIENT_KEYS = {a: random_key(f"client-{a}.", a) for a in ALGORITHMS}
 CLIENT_KEY = CLIENT_KEYS["hmac-sha256"]
 
@@ -25,54 +22,6 @@ POWERDNS_UDP_LIMIT = 1232
 each_updater = pytest.mark.parametrize(
     "updater", UPDATERS, ids=lambda u: f"{u.program}-{u.transport}")
 each_server = pytest.mark.parametrize("kind", KINDS)
-
-
-class Group:
-    """The three servers. Each has its own key per algorithm, and one known key
-    without update permission."""
-
-    def __init__(self, exit_stack, directory):
-        self.keys, self.barred, self.servers = {}, {}, {}
-        for kind, server in KINDS.items():
-            self.keys[kind] = {a: random_key(f"mux-{kind}-{a}.", a)
-                               for a in ALGORITHMS}
-            self.barred[kind] = random_key(f"barred-{kind}.")
-            self.servers[kind] = exit_stack.enter_context(server(
-                directory / kind, self.keys[kind].values(),
-                zones=[FORWARD], known_keys=[self.barred[kind]]))
-
-    def target(self, kind, algorithm="hmac-sha256", **settings):
-        settings.setdefault("key", self.keys[kind][algorithm])
-        return self.servers[kind].as_target(kind, **settings)
-
-    def key(self, kind, fault):
-        """A key with this fault. Other faults leave the key right."""
-        right = self.keys[kind]["hmac-sha256"]
-        return {"name": random_key("unknown."),
-                "secret": random_key(right.name),
-                "algorithm": random_key(right.name, "hmac-sha384"),
-                "policy": self.barred[kind]}.get(fault, right)
-
-    def targets(self):
-        return [self.target(kind) for kind in KINDS]
-
-    def zones(self):
-        return {kind: without_metadata(server.axfr())
-                for kind, server in self.servers.items()}
-
-    def zone(self):
-        """Waits until all servers have the same zone, and returns it."""
-        def same():
-            zones = self.zones()
-            return (zones["pdns"] == zones["bind"] == zones["knot"]
-                    and zones["pdns"])
-        return wait_until(same, 60, "three equal zones")
-
-
-@pytest.fixture(scope="module", name="group")
-def fixture_group(tmp_path_factory):
-    with contextlib.ExitStack() as exit_stack:
-        yield Group(exit_stack, tmp_path_factory.mktemp("targets"))
 
 
 @pytest.fixture

@@ -6,14 +6,13 @@ import time
 import pytest
 
 import fake
+from bad_responses import IGNORED, UNACCEPTABLE
 from daemon_util import wait_for
 from expect import SIGNED, check, check_all
 from fake import Gate, after, both, by_transport, custom_reply, drop, ok
 from mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
-from target.test_target_tcp import UNACCEPTABLE
-from target.test_target_udp import IGNORED
-from target_util import (FAILED, exchange, conditional_update, udp_env,
-                         update, wait_up)
+from target_util import (FAILED, conditional_update, exchange, udp_env, update,
+                         wait_up)
 from wire import REFUSED
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]

@@ -3,9 +3,7 @@
 is normally longer than the test's own."""
 import contextlib
 import os
-import random
 import signal
-import socket
 import struct
 import types
 
@@ -13,11 +11,11 @@ import pytest
 
 import fake
 import wire
+from bad_responses import UNACCEPTABLE
 from client import framed
 from expect import SIGNED, check, check_all
-from fake import (FakeTarget, Gate, both, drop, disconnect, byte_by_byte,
-                  custom_reply,
-                  ok, stream)
+from fake import (FakeTarget, Gate, both, byte_by_byte, custom_reply,
+                  disconnect, drop, ok, stream)
 from mux import ENDLESS_MS, LONG_DEADLINE, SHORT_MS, Mux
 from target_util import (FAILED, conditional_update, full_backlog, update,
                          wait_up)
@@ -48,18 +46,6 @@ def exchange(env, want, *script, default=ok, request=None):
     return list(env.one.received)
 
 
-def part(length):
-    """Returns a behaviour that sends a prefix of the response, then closes."""
-    return lambda r: (r.raw(framed(r.build())[:length]), r.close())
-
-
-def reset(r):
-    """Closes the connection with RST."""
-    r.conn.sock.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER,
-                           struct.pack("ii", 1, 0))
-    r.close()
-
-
 def hold(env, requests):
     """Sends the requests, and returns a gate that holds them all."""
     gate = Gate()
@@ -71,29 +57,6 @@ def hold(env, requests):
 
 def conns(received):
     return {id(r.conn) for r in received}
-
-
-# Over TCP, each of these fails the update at once.
-
-UNACCEPTABLE = {
-    "unsigned": custom_reply(signed=False),
-    **{f"unsigned-bare-{code}": fake.unsigned(code)
-       for code in (REFUSED, 2, 4)},
-    **{f"unsigned-error-{error}": fake.unsigned(NOTAUTH, error)
-       for error in (wire.BADSIG, wire.BADKEY)},
-    "badtime": fake.bad_time,
-    "badtrunc": custom_reply(rcode=NOTAUTH, error=wire.BADTRUNC),
-    "truncated-signed": custom_reply(tc=1),
-    "truncated-unsigned": custom_reply(tc=1, signed=False),
-    "close-after-accept": disconnect,
-    "reset": reset,
-    "close-after-length": part(2),
-    "close-after-half": part(60),
-    "close-before-the-last": part(-1),
-    **{f"framing-length-{n}": stream(framed(bytes(n))) for n in (0, 1, 11)},
-    "framing-junk": lambda r: r.send(
-        r.build(signed=False)[:12] + random.Random(1).randbytes(300)),
-}
 
 
 @pytest.mark.parametrize("case", UNACCEPTABLE)

@@ -2,7 +2,6 @@
 """Forwarding over UDP: the requests sent, and the validation of responses. For
 behaviour specific to TCP, see test_target_tcp.py."""
 import os
-import random
 import signal
 import threading
 import time
@@ -12,15 +11,15 @@ import pytest
 import cases
 import fake
 import wire
+from bad_responses import IGNORED
 from client import TIMEOUT_S
 from daemon_util import assert_responds, wait_for
 from expect import SIGNED, check, check_all
 from fake import bad_time, both, custom_reply, ok, unsigned
 from mux import NO_DEADLINE
-from target_util import (FAILED, H1, exchange, conditional_update, udp_env,
+from target_util import (FAILED, H1, conditional_update, exchange, udp_env,
                          update)
-from wire import (FORMERR, GOLDEN_KEY, NOERROR, NOTAUTH, NOTIMP, REFUSED,
-                  SERVFAIL, golden, question, rr, sign)
+from wire import FORMERR, NOERROR, NOTAUTH, REFUSED, golden, question, rr, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.portable]
 
@@ -32,56 +31,6 @@ TIMEOUT = 0.3
 def fixture_env():
     with udp_env(TIMEOUT) as env:
         yield env
-
-
-def bad_mac(mac):
-    return wire.flip(mac, 5)
-
-
-def wrong_id(r):
-    r.reply(ident=r.msg.ident ^ 1)
-
-
-ONE = "mux-one.example.", b"one" * 8 + bytes(32), "hmac-sha512"
-# Invalid responses: ddns-mux ignores them and keeps waiting.
-IGNORED = {
-    "wrong-id": wrong_id,
-    "wrong-port": fake.from_another_port,
-    "wrong-address": fake.from_another_address,
-    "header-QR": custom_reply(qr=0),
-    "header-opcode-0": custom_reply(opcode=0),
-    "header-opcode-4": custom_reply(opcode=4),
-    "zone-name": custom_reply(zone=[question("other.test")]),
-    "zone-type": custom_reply(zone=[question(wire.ZONE, wire.A)]),
-    "zone-class": custom_reply(zone=[question(wire.ZONE, wire.SOA, wire.CH)]),
-    "zone-two": custom_reply(zone=[question(wire.ZONE)] * 2),
-    "unsigned": custom_reply(signed=False),
-    **{f"unsigned-bare-{code}": unsigned(code)
-       for code in (SERVFAIL, NOTIMP, REFUSED, 6, 8)},
-    **{f"unsigned-error-{error}": unsigned(NOTAUTH, error)
-       for error in (wire.BADSIG, wire.BADKEY)},
-    "unsigned-NOERROR-without-mac": unsigned(NOERROR, 0),
-    "badsig-mac": custom_reply(mac=bad_mac),
-    "badsig-other-request": custom_reply(prior=bytes(32)),
-    "badsig-no-request": custom_reply(prior=None),
-    "badsig-time-not-covered": lambda r: r.send(wire.flip(r.build(), -44)),
-    "badkey-key-of-client": custom_reply(key=GOLDEN_KEY),
-    "badkey-unknown-key": custom_reply(key=fake.FOREIGN_KEY),
-    "badkey-algorithm": custom_reply(key=wire.Key(*ONE)),
-    "badkey-algorithm-name": custom_reply(algorithm=wire.name("hmac-sha512")),
-    "short-mac-16": custom_reply(length=16),
-    "short-mac-9": custom_reply(length=9),
-    "badtime-other-len": custom_reply(rcode=NOTAUTH, error=wire.BADTIME,
-                                      other=b"abc"),
-    "badtime-unsigned": custom_reply(rcode=NOTAUTH, error=wire.BADTIME,
-                                     mac=lambda mac: b"", other=bytes(6)),
-    "Original-ID": custom_reply(original_id=1, digest_id=2),
-    **{f"junk-{n}": fake.octets(random.Random(n).randbytes(n))
-       for n in (0, 1, 11, 12, 512)},
-    "cut": lambda r: r.send(r.build()[:-3]),
-    "counts": custom_reply(counts=[None, None, None, 3]),
-    "request-itself": lambda r: r.send(r.data),
-}
 
 
 @pytest.mark.parametrize("case", IGNORED)

@@ -7,10 +7,9 @@ import pytest
 
 import wire
 from expect import SIGNED, check
-from fake import NO_KEY, closed, disconnect, custom_reply, rcode
-from mux import SHORT_MS
-from muxctl.test_compare import muxctl
-from query.test_transfers import transfer
+from fake import NO_KEY, closed, custom_reply, disconnect, rcode
+from mux import SHORT_MS, muxctl
+from oracle import transfer
 from servers import FORWARD, HOST, Bind, Updater, random_key, wait_until
 from target_util import conditional_update, update
 from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,

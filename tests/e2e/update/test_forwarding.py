@@ -13,8 +13,7 @@ from daemon_util import wait_for_counters
 from expect import SIGNED, check_all
 from fake import Gate, after, drop, ok, rcode
 from mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
-from target.test_health import DOWN, send
-from target_util import FAILED, update
+from target_util import DOWN, FAILED, send, update
 from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, address, message, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]

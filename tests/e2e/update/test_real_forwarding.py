@@ -27,7 +27,6 @@ import mux
 import needs
 from client import TIMEOUT_S, Tcp, Udp
 from daemon_util import wait_for
-from interop.test_real_clients import needs_tofu
 from namespace import free_port
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      key_text, random_key, unconfined, without_metadata,
@@ -431,7 +430,7 @@ resource "dns_a_record_set" "host" {{
 """
 
 
-@needs_tofu
+@needs.tofu
 @pytest.mark.parametrize("parallelism, sync",
                          [(10, False), (20, False), (20, True)])
 @pytest.mark.large_package
