@@ -18,6 +18,7 @@ import dns.reversename
 import mux
 import servers
 import shim
+from daemon_util import wait_for
 from kea import Kea, address_of, name_of
 from real import parse_args, wait_in_sync
 from relay import Link
@@ -130,7 +131,7 @@ class Site:
             return seen.count(seen[-1]) > 1
         if self.is_synced:
             wait_in_sync(self.mux)
-        servers.wait_until(is_stable, servers.STOP_TIMEOUT, "the last write")
+        wait_for(is_stable, "the last write is missing", servers.STOP_TIMEOUT)
 
     def step(self, hosts, change, ttl, is_slow):
         """Returns the hosts that are wrong on any server afterwards."""

@@ -18,6 +18,7 @@ import subprocess
 import time
 
 import checker
+import daemon_util
 import mux
 import servers
 import shim
@@ -34,7 +35,7 @@ MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
 # Only a failing schedule waits this long, however busy the machine is.
 TIMEOUT_S = int(os.environ.get("FAULTS_TIMEOUT_S", 120))
 servers.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
-servers.POLL = 0.05
+daemon_util.POLL_S = 0.05
 TARGET_TIMEOUT_S, DEADLINE_S = 2, 0.4
 # SYNC_KEEP_MS, as in run.sh. The muxes' clocks advance in steps that each
 # make a checkpoint due, and stay within the TSIG fudge of the servers' clock.
@@ -252,7 +253,8 @@ class Target:
     async def contents(self):
         """{name: {record: TTL}}, without SOA and NS."""
         return await asyncio.to_thread(
-            servers.wait_until, self._transfer, TIMEOUT_S, self.name)
+            daemon_util.wait_for, self._transfer,
+            f"no transfer from {self.name}", TIMEOUT_S)
 
     def _transfer(self):
         found = {".": {}}  # true even if the zones are empty

@@ -15,6 +15,8 @@ from expect import SIGNED, check
 from namespace import free_port
 from wire import address, golden, sign
 
+POLL_S = 0.01
+
 
 def update(owner="h1"):
     return sign(golden(updates=[address(f"{owner}.{wire.ZONE}")]))
@@ -26,11 +28,13 @@ def assert_responds(server, transport=Udp, **more):
         check(client.exchange(request), request, SIGNED())
 
 
-def wait_for(condition, what, timeout=TIMEOUT_S):
+def wait_for(condition, failure, timeout=TIMEOUT_S):
+    """Polls until condition() is true, and returns its value. After timeout
+    seconds, fails the test with the text failure."""
     deadline = time.monotonic() + timeout
     while not (found := condition()):
-        assert time.monotonic() < deadline, what
-        time.sleep(0.01)  # there is no event to wait for
+        assert time.monotonic() < deadline, f"after {timeout} s: {failure}"
+        time.sleep(POLL_S)  # there is no event to wait for
     return found
 
 

@@ -17,10 +17,10 @@ import pytest
 
 import guide
 import status_check
+from daemon_util import wait_for
 from hosts import LIMIT, Host, Network
 from mux import ROOT
-from servers import (CONFLICT_MODES, kea_reads_secret_files, name_change,
-                     wait_until)
+from servers import CONFLICT_MODES, kea_reads_secret_files, name_change
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
@@ -357,8 +357,8 @@ class Site:
         return next(filter(None, found), None)
 
     def wait_log(self, line):
-        wait_until(lambda: self.find_log(guide.pattern(line)), LIMIT,
-                   f"a line like {line!r} is logged")
+        wait_for(lambda: self.find_log(guide.pattern(line)),
+                 f"no log line like {line!r}", LIMIT)
 
     # Name change requests, as sent by Kea's DHCP server to D2
 
@@ -399,11 +399,11 @@ class Site:
                               self.kea.run("ss -uae sport 53001"))
         with self.sender_lock:
             self.stop_sender()
-            wait_until(listener, LIMIT, "D2 has read all requests")
+            wait_for(listener, "D2 has unread requests", LIMIT)
             old = listener()
             yield
-            wait_until(lambda: listener() not in ([], old), LIMIT,
-                       "D2 has a new socket")
+            wait_for(lambda: listener() not in ([], old),
+                     "D2 has no new socket", LIMIT)
 
     # Configuration changes
 
@@ -572,8 +572,8 @@ class Leases:
             or (failure and failure[1] in line))])
 
     def settle(self):
-        wait_until(lambda: len(self.results()) >= self.sent, LIMIT,
-                   "D2 is done")
+        wait_for(lambda: len(self.results()) >= self.sent, "D2 is not done",
+                 LIMIT)
 
     @contextlib.contextmanager
     def paused(self):
@@ -586,7 +586,7 @@ class Leases:
         return self
 
     def __exit__(self, *failure):
-        wait_until(lambda: self.sent > 10, LIMIT, "enough leases")
+        wait_for(lambda: self.sent > 10, "too few leases", LIMIT)
         self.stopping.set()
         self.thread.join()
         if failure[0] is None:

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import fake
 import mux
 import needs
-from servers import wait_until
+from daemon_util import wait_for
 
 PATH = ":".join([str(pathlib.Path(mux.BINARY).resolve().parent),
                  "/usr/sbin", "/usr/bin", "/sbin", "/bin"])
@@ -213,7 +213,7 @@ class Host(Namespace):
             assert not process.log.is_at_end, process.log.tail()
             return self.shell(service.ready[2:]).returncode == 0
         if service.ready.startswith("$ "):
-            wait_until(is_ready, LIMIT, f"{name} on {self.name}")
+            wait_for(is_ready, f"{name} has not started on {self.name}", LIMIT)
         else:
             process.log.wait(re.escape(service.ready), LIMIT)
 
@@ -265,5 +265,5 @@ class DhcpClient(Host):
             with contextlib.suppress(subprocess.TimeoutExpired):
                 process.wait(5)
             return process.returncode is not None
-        wait_until(has_exited, LIMIT, "dhcpcd has released the lease")
+        wait_for(has_exited, "dhcpcd has not released the lease", LIMIT)
         self.stop("dhcpcd")

@@ -15,9 +15,10 @@ from concurrent.futures import ThreadPoolExecutor
 
 import wire
 from client import Tcp
+from daemon_util import wait_for
 from guide_site import ADDRESSES, D2, D2_CONF, EMPTY_ZONE, ZONES
 from hosts import LIMIT
-from servers import kea_secret, wait_until
+from servers import kea_secret
 
 OTHER_ZONE = "example.com"
 ALL_ZONES = (*ZONES, OTHER_ZONE)
@@ -212,9 +213,9 @@ def populate(site, program, second_role, prepare=None):
         assert site.lease() == "ADD_SUCCEEDED"
     START[program](second, second_role)
     start_knot(third, SECONDARY)
-    wait_until(lambda: all(records(site, host.address, (zone,))
-                           for host in hosts for zone in ALL_ZONES),
-               LIMIT, "all zones are loaded")
+    wait_for(lambda: all(records(site, host.address, (zone,))
+                         for host in hosts for zone in ALL_ZONES),
+             "a zone is not loaded", LIMIT)
 
 
 def records(site, address, zones=ALL_ZONES):

@@ -16,7 +16,8 @@ import pytest
 import guide
 import needs
 import servers
-from servers import find_program, key_text, wait_until
+from daemon_util import wait_for
+from servers import find_program, key_text
 from sync_rig import CLASSES
 
 SCHEMA = "/usr/share/pdns-backend-{0}/schema/schema.{0}.sql"
@@ -83,8 +84,8 @@ class SqlServer(servers.Server):
 
     def wait_blocked(self, count):
         """Waits until that many transactions wait for a lock."""
-        wait_until(lambda: int(self.sql(self.COUNT_BLOCKED)) == count, 60,
-                   f"{count} transactions are blocked")
+        wait_for(lambda: int(self.sql(self.COUNT_BLOCKED)) == count,
+                 f"not {count} blocked transactions", 60)
 
 
 class PostgreSQL(SqlServer):

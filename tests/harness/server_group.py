@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """PowerDNS, BIND and Knot with a key for each TSIG algorithm."""
-from servers import FORWARD, KINDS, random_key, wait_until, without_metadata
+from daemon_util import wait_for
+from servers import FORWARD, KINDS, random_key, without_metadata
 
 ALGORITHMS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
               "hmac-sha384", "hmac-sha512"]
@@ -45,4 +46,4 @@ class Group:
             zones = self.zones()
             return (zones["pdns"] == zones["bind"] == zones["knot"]
                     and zones["pdns"])
-        return wait_until(same, 60, "three equal zones")
+        return wait_for(same, "the zones differ", 60)

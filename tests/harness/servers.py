@@ -20,7 +20,6 @@ import socket
 import sqlite3
 import struct
 import subprocess
-import time
 from pathlib import Path
 from typing import NamedTuple
 
@@ -35,6 +34,7 @@ import dns.tsig
 import dns.update
 import pytest
 
+from daemon_util import wait_for
 from fake import LIVE
 from mux import write_secret
 from namespace import free_port
@@ -49,7 +49,6 @@ NAME_SERVER = "ns.example.net."  # out of zone, so it needs no glue
 SOA = f"{NAME_SERVER} hostmaster.example.net. 1 3600 600 604800 60"
 
 START_TIMEOUT = STOP_TIMEOUT = 60
-POLL = 0.01
 POWERDNS_SCHEMA = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql"
 
 
@@ -61,18 +60,6 @@ def key_text(key):
     """Returns a key's fields for a server configuration."""
     return {"name": key.name.lower().rstrip("."), "algorithm": key.algorithm,
             "secret": base64.b64encode(key.secret).decode()}
-
-
-def wait_until(condition, timeout, what):
-    """Poll until the condition holds and return its value."""
-    deadline = time.monotonic() + timeout
-    while True:
-        value = condition()
-        if value:
-            return value
-        if time.monotonic() > deadline:
-            raise AssertionError(f"not within {timeout} s: {what}")
-        time.sleep(POLL)
 
 
 def find_program(name):
@@ -207,9 +194,8 @@ class Server:
                 stdin=subprocess.DEVNULL, stdout=log,
                 stderr=subprocess.STDOUT)
         try:
-            wait_until(lambda: self.has_exited() or self.answers(),
-                       START_TIMEOUT,
-                       f"{self} responds")
+            wait_for(lambda: self.has_exited() or self.answers(),
+                     f"{self} does not respond", START_TIMEOUT)
         except AssertionError:
             self.stop()
         return not self.has_exited()
@@ -809,8 +795,8 @@ class KeaD2(Server):
     def wait_read(self):
         """Waits until its socket is empty, so that no request overflows it."""
         empty = rf":{self.port:04X} \S+ \S+ \w+:0+ "
-        wait_until(lambda: re.search(empty, Path("/proc/net/udp").read_text()),
-                   START_TIMEOUT, "D2 reads its requests")
+        wait_for(lambda: re.search(empty, Path("/proc/net/udp").read_text()),
+                 "D2 has unread requests", START_TIMEOUT)
 
     def results(self, start=0):
         """Returns {DHCID: [result, ...]} from log offset start onwards."""
@@ -824,8 +810,8 @@ class KeaD2(Server):
         start = self.log_end()
         ident = dhcid(client, fqdn)
         self.send(name_change(kind, client, fqdn, address, mode=self.mode))
-        found = wait_until(lambda: self.results(start).get(ident), timeout,
-                           f"D2 logs a result for {fqdn}")
+        found = wait_for(lambda: self.results(start).get(ident),
+                         f"D2 logs no result for {fqdn}", timeout)
         return Outcome(found[0], self.log(start))
 
     def add(self, client, fqdn, address):

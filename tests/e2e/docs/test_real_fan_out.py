@@ -10,12 +10,13 @@ import pytest
 import guide
 import mux
 import needs
+from daemon_util import wait_for
 from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, Site, holds,
                         merged_into_kea)
 from hosts import LIMIT
 from namespace import free_port
 from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
-                     wait_until, zone_at_start)
+                     zone_at_start)
 from sync_rig import eventually
 from systemd_host import BootedHost
 from wire import Key
@@ -167,9 +168,9 @@ def obtain_lease(site):
     client, *checks = guide.section("README 5")[0].commands
     try:
         site.command(client, "README 5")
-        wait_until(lambda: all(
+        wait_for(lambda: all(
             holds(site.host(name), "100.2.0.192.in-addr.arpa", "PTR")
-            for name in ("pdns-1", "pdns-2")), LIMIT, "the lease is in DNS")
+            for name in ("pdns-1", "pdns-2")), "the lease is not in DNS", LIMIT)
         for check in checks:
             site.command(check, "README 5")
     finally:

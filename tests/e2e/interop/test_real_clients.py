@@ -20,12 +20,13 @@ import pytest
 
 import guide
 import needs
+from daemon_util import wait_for
 from hosts import DhcpClient
 from mux import CTL, run, write_secret
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Dnsdist,
                      Server, Updater, find_program, key_text, random_key,
-                     unconfined, wait_until)
+                     unconfined)
 from sync_rig import SIGNERS
 
 needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
@@ -77,8 +78,8 @@ class Env:
                        for row in server.rows())
         for server in self.servers:
             if not server.has_exited():
-                wait_until(lambda s=server: has_record(s), 20,
-                           f"{server} has {name} {kind}")
+                wait_for(lambda s=server: has_record(s),
+                         f"{server} has the wrong {name} {kind}", 20)
 
 
 @pytest.fixture(scope="module", name="servers")
@@ -218,11 +219,11 @@ def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
     env.wait_record("77.2.0.192.in-addr.arpa", "PTR", f"laptop.{ZONE}")
     # dhcpd removes the PTR record only if it has seen the response.
-    wait_until(lambda: "Added reverse map" in dhcpd.log(), 20, "the response")
+    wait_for(lambda: "Added reverse map" in dhcpd.log(), "no response", 20)
     laptop.release()
-    wait_until(lambda: not any("laptop" in row[0] + row[2]
-                               for s in env.servers for row in s.rows()),
-               20, "both names are gone")
+    wait_for(lambda: not any("laptop" in row[0] + row[2]
+                             for s in env.servers for row in s.rows()),
+             "a name remains", 20)
 
 
 # Certificates
@@ -369,8 +370,8 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
             server.edit(*(f"add {name} 300 TXT {letter * 50}"
                           for name in hosts))
         # BIND's inline signing lags behind the update.
-        wait_until(lambda: hosts <= names_of(daemon.tcp[1]), 20,
-                   "all of the zone")
+        wait_for(lambda: hosts <= names_of(daemon.tcp[1]),
+                 "the zone is incomplete", 20)
 
 
 # Other clients
@@ -382,8 +383,8 @@ def test_dnsdist_health_check_passes(env, tmp_path, stack):
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.8")
     front = stack.enter_context(Dnsdist(
         tmp_path, env.adapt(text).replace(HOST, f"{HOST}:{env.port}")))
-    marked = wait_until(lambda: re.search(
-        r"Marking downstream .* as '(\w+)'", front.log()), 20, "a check")
+    marked = wait_for(lambda: re.search(
+        r"Marking downstream .* as '(\w+)'", front.log()), "no check", 20)
     assert marked[1] == "up"
     response = dns.query.udp(dns.message.make_query(FORWARD, "SOA"), HOST,
                              port=front.port, timeout=20)

@@ -14,10 +14,10 @@ import pytest
 
 import guide
 import mux
+from daemon_util import wait_for
 from guide_site import EXISTING_DHCP, merged_into_kea, with_local_hooks
 from hosts import LIMIT, DhcpClient, Host, Network
-from servers import (FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key,
-                     wait_until)
+from servers import FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11"}
 ZONES = (FORWARD, REVERSE4)
@@ -112,8 +112,8 @@ class Node(Host):
     def boot(self):
         note(f"{self.name}: power on")
         self.run("rm -rf /run/*; ip link set eth0 up")
-        wait_until(lambda: "state UP" in self.run("ip link show eth0"), LIMIT,
-                   "the link is up")
+        wait_for(lambda: "state UP" in self.run("ip link show eth0"),
+                 "the link is down", LIMIT)
         for service in ("ddns-mux", "pdns", D2, DHCP):
             self.start(service)
 
@@ -136,7 +136,7 @@ class Node(Host):
         def is_reached():
             return re.findall(r"HA_STATE_TRANSITION.* to (\S+) state",
                               "\n".join(self.log(DHCP).lines))[-1:] == [state]
-        wait_until(is_reached, LIMIT, f"{self.name} is {state}")
+        wait_for(is_reached, f"{self.name} is not {state}", LIMIT)
         note(f"{self.name}: Kea is in state {state}")
 
     def status(self):
@@ -192,11 +192,11 @@ class Client(DhcpClient):
 def wait_in_sync(nodes, *clients):
     """Only observes: "ddns-muxctl wait" would request a pass."""
     for node in nodes:
-        wait_until(lambda n=node: n.has_exactly(clients), LIMIT,
-                   f"{node.name} has the records of the leases")
+        wait_for(lambda n=node: n.has_exactly(clients),
+                 f"{node.name} differs from the leases", LIMIT)
     for node in nodes:
-        wait_until(lambda n=node: n.status().returncode == 0, LIMIT,
-                   f"status exits 0 on {node.name}")
+        wait_for(lambda n=node: n.status().returncode == 0,
+                 f"status fails on {node.name}", LIMIT)
     assert nodes[0].records() == nodes[1].records()
     note("status exits 0 on both hosts; both PowerDNS have exactly: " +
          ", ".join(["www", *(client.name for client in clients)]))
@@ -211,8 +211,8 @@ def wait_recovered(nodes, *clients):
 def check_degraded(node, *clients):
     """A target without power is not noticed until a request times out."""
     assert node.has_exactly(clients), node.records()
-    wait_until(lambda: node.status().returncode != 0, LIMIT,
-               f"status reports the outage on {node.name}")
+    wait_for(lambda: node.status().returncode != 0,
+             f"status reports no outage on {node.name}", LIMIT)
     note(f"{node.name}# ddns-muxctl status\n{node.status().stdout}")
 
 

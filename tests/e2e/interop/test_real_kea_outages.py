@@ -13,11 +13,11 @@ import time
 import pytest
 
 import mux
+from daemon_util import wait_for
 from kea_records import KEA_KEY, lease
 from relay import Link
 from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
-                     free_port, name_change, random_key, send_update,
-                     wait_until)
+                     free_port, name_change, random_key, send_update)
 from sync_rig import KEY, PowerDNS, RndcBind, data, eventually
 
 BRANCH, REVERSE = "example.com.", "10.in-addr.arpa."
@@ -310,9 +310,9 @@ def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
             one.kea = one.stack.enter_context(DirectKea(one))
         fault(one)
         if has_daemon:
-            wait_until(lambda: send_update(
+            wait_for(lambda: send_update(
                 one.daemon.tcp[1], KEA_KEY, ["add ready 60 TXT a"]) ==
-                "NOERROR", DRAIN_S, "the healthy zone works")
+                "NOERROR", "the healthy zone fails", DRAIN_S)
         for n in range(1, burst + 1):
             one.send_lease(BRANCH)
             if n % (2 * BURST) == 0:

@@ -10,9 +10,9 @@ import dns.query
 import pytest
 
 import mux
+from daemon_util import wait_for
 from mux import muxctl
-from servers import (FORWARD, HOST, START_TIMEOUT, Updater, random_key,
-                     wait_until)
+from servers import FORWARD, HOST, START_TIMEOUT, Updater, random_key
 from sync_rig import SIGNERS, lookup, values
 
 KEY = random_key("compare.")
@@ -32,8 +32,8 @@ def fixture_servers(tmp_path):
             tmp_path / name, [KEY], zones=[FORWARD]))
             for name, server in SIGNERS.items()}
         for server in found.values():
-            wait_until(lambda s=server: is_signed(s), START_TIMEOUT,
-                       f"{server} has signed the zone")
+            wait_for(lambda s=server: is_signed(s),
+                     f"{server} has not signed the zone", START_TIMEOUT)
         yield found
 
 

@@ -13,9 +13,9 @@ import pytest
 import mux
 import namespace
 from client import TIMEOUT_S
-from daemon_util import Syslog
+from daemon_util import Syslog, wait_for
 from mux import muxctl
-from servers import Bind, Knot, PowerDNS, random_key, send_update, wait_until
+from servers import Bind, Knot, PowerDNS, random_key, send_update
 from sync_rig import data, stamp_owner, version
 
 KEY = random_key("mux.")
@@ -86,8 +86,8 @@ class Site:
 
     def expect(self, reason):
         self.daemon.ctl("verify")
-        wait_until(lambda: any(reason in zone["reason"] for zone in
-                               self.status()["zones"]), TIMEOUT_S, reason)
+        wait_for(lambda: any(reason in zone["reason"] for zone in
+                             self.status()["zones"]), f"no reason {reason}")
 
     def sync(self, source, *words, **kwargs):
         return muxctl(self.daemon.file, "sync", self.zone, "--from", source,
@@ -281,7 +281,7 @@ def test_daemon_verifies_at_once(make_site):
         if name == "pdns":
             site.expect("is on pdns but not on pdns2")
     assert site.sync("pdns").stdout == VERIFIED
-    wait_until(lambda: site.status()["state"] == "OK", TIMEOUT_S, "in sync")
+    wait_for(lambda: site.status()["state"] == "OK", "not in sync")
 
 
 def test_nothing_is_written_without_confirmation(make_site):

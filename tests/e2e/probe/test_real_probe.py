@@ -13,10 +13,11 @@ from functools import partial
 
 import pytest
 
+from daemon_util import wait_for
 from guide import explained
 from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
-                     random_key, wait_until, with_dnsproxy, without_metadata)
+                     random_key, with_dnsproxy, without_metadata)
 from sync_rig import InlineBind, marker
 
 CLIENT_KEY = random_key("client.")
@@ -270,7 +271,7 @@ def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
         assert daemon.ctl("probe").count(f": {OK}\n") == len(servers)
         daemon.ctl("wait")
         return not any(map(stamps, servers))
-    wait_until(is_clean, 60, "the stamps are purged")
+    wait_for(is_clean, "stamps remain", 60)
     assert all(without_metadata(s.axfr()) == before for s in servers)
     assert not re.search("conflict:|removed:|failed|warning: zone",
                          "\n".join(daemon.log.lines))

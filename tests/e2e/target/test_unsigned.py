@@ -6,11 +6,12 @@ import signal
 import pytest
 
 import wire
+from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import NO_KEY, closed, custom_reply, disconnect, rcode
 from mux import SHORT_MS, muxctl
 from oracle import transfer
-from servers import FORWARD, HOST, Bind, Updater, random_key, wait_until
+from servers import FORWARD, HOST, Bind, Updater, random_key
 from target_util import conditional_update, update
 from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
                   question, sign)
@@ -104,11 +105,11 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
     assert "OK: updates are accepted" in daemon.ctl(
         "probe", "unsigned", FORWARD)
     add("one")
-    wait_until(lambda: has("one"), 20, "the update is there")
+    wait_for(lambda: has("one"), "the update is missing", 20)
     unsigned.stop()
     add("two")
     unsigned.start()
-    wait_until(lambda: has("two"), 60, "what it has missed is there")
+    wait_for(lambda: has("two"), "not repaired", 60)
     done = muxctl(daemon.file, "compare", FORWARD)
     assert done.stdout + done.stderr == "", "output would trigger cron mail"
     signed.stop()
