@@ -15,7 +15,6 @@ import itertools
 import json
 import os
 import pathlib
-import subprocess
 import tempfile
 import threading
 import time
@@ -23,8 +22,8 @@ import types
 from ipaddress import ip_address
 
 import kea
-import mux
 import servers
+from mux import muxctl
 from pdns_backends import MariaDB, PostgreSQL, SqlPowerDNS
 from real import parse_args, synced_mux, wait_in_sync
 from servers import FORWARD, REVERSE6, send_update
@@ -144,9 +143,8 @@ def large(site, args):
 
     def wait():
         start_s = time.monotonic()
-        done = subprocess.run(
-            [mux.CTL, "-s", daemon.socket, "wait", "--timeout", "60"],
-            capture_output=True, check=False)
+        done = muxctl("-s", daemon.socket, "wait", "--timeout", "60",
+                      status=None, timeout=None)
         return float("inf") if done.returncode else time.monotonic() - start_s
     with repeated(stall, 10), repeated(lambda: add_host(daemon), 0.1) as names:
         with repeated(wait, 9) as times:  # at different phases of the stalls

@@ -17,6 +17,7 @@ import guide
 import mux
 from daemon_util import wait_for
 from injector import ERRORS, PARENT, REPORTS, Call
+from mux import muxctl
 from start_rig import SYMPTOM, Run, explained, serve
 
 # The processes that a reload creates, in fork order.
@@ -59,9 +60,8 @@ def write(run, ntargets):
 
 def exchange(run, *words):
     """Runs ddns-muxctl, which must not hang."""
-    return subprocess.run([mux.CTL, "-s", str(run.directory / "control.sock"),
-                           *words], capture_output=True, text=True,
-                          timeout=TIMEOUT_S, check=False)
+    return muxctl("-s", run.directory / "control.sock", *words, status=None,
+                  timeout=TIMEOUT_S)
 
 
 def count_targets(run):

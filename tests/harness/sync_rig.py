@@ -23,6 +23,7 @@ import guide
 import mux
 import servers
 from client import TIMEOUT_S
+from mux import muxctl
 from relay import Link
 from servers import FORWARD, HOST, REVERSE4, random_key, send_update
 
@@ -450,10 +451,7 @@ class Daemon(mux.Mux):
     def command(self, *words, status=0):
         """Runs a command of ddns-muxctl that needs the configuration."""
         limit_s = mux.START_LIMIT + len(self.settings.get("sync_zones", ()))
-        done = subprocess.run(
-            [mux.CTL, "-f", self.file, *words], stdin=subprocess.DEVNULL,
-            capture_output=True, text=True, timeout=limit_s, check=False)
-        assert done.returncode == status, done
+        done = muxctl("-f", self.file, *words, status=status, timeout=limit_s)
         return done.stdout + done.stderr
 
     def removed(self, server):

@@ -16,6 +16,7 @@ import pytest
 
 import guide
 import mux
+from mux import muxctl
 from servers import find_program
 
 DOC = mux.ROOT / "doc"
@@ -68,8 +69,8 @@ def daemon_usage():
 
 
 def muxctl_usage():
-    commands = re.findall(r"(?m)^  (\S+)", run(mux.CTL, "help").stdout)
-    return [re.match(r"(?s)usage: (.*?)\n\n", run(mux.CTL, "help", c).stdout)[1]
+    commands = re.findall(r"(?m)^  (\S+)", muxctl("help").stdout)
+    return [re.match(r"(?s)usage: (.*?)\n\n", muxctl("help", c).stdout)[1]
             for c in commands] + ["ddns-muxctl help [command] | -V"]
 
 

@@ -22,7 +22,7 @@ import guide
 import needs
 from daemon_util import wait_for
 from hosts import DhcpClient
-from mux import CTL, run, write_secret
+from mux import muxctl, run, write_secret
 from namespace import free_port, sh
 from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Dnsdist,
                      Server, Updater, find_program, key_text, random_key,
@@ -118,9 +118,7 @@ def test_documented_configuration_is_valid(tmp_path):
     """Combines the guide's settings with an unsigned target."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
     for name in ("acme", "admin", "kea-ddns-key"):
-        write_secret(tmp_path / f"{name}.key", subprocess.run(
-            [CTL, "genkey", name], capture_output=True, text=True,
-            check=True).stdout)
+        write_secret(tmp_path / f"{name}.key", muxctl("genkey", name).stdout)
     windows = '{ name = "dc-1"; address = "192.0.2.53"; unsigned = true; }'
     conf = write_secret(tmp_path / "conf",
                         f"{part.text} targets = ({windows});")

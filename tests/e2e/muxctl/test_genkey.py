@@ -9,6 +9,7 @@ import pytest
 import fake
 import mux
 import wire
+from mux import muxctl
 from servers import find_program
 
 SECRET_SIZES = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
@@ -18,9 +19,7 @@ LONGEST = ".".join(["x" * 63, "y" * 63, "z" * 63, "w" * 61])
 
 def genkey(*words, status=0, **kwargs):
     """Runs genkey; returns its stdout, or its stderr on failure."""
-    done = subprocess.run([mux.CTL, "genkey", *words], capture_output=True,
-                          text=True, check=False, **kwargs)
-    assert done.returncode == status, done
+    done = muxctl("genkey", *words, status=status, **kwargs)
     assert bool(done.stderr) == bool(status) == (not done.stdout)
     return done.stdout or done.stderr
 
@@ -119,16 +118,12 @@ def test_invalid_algorithm_is_rejected(algorithm):
 
 
 def test_needs_no_environment_and_creates_no_file(tmp_path):
-    assert 'key "a"' in subprocess.run(
-        [mux.CTL, "genkey", "a"], cwd=tmp_path, env={}, check=True,
-        capture_output=True, text=True).stdout
+    assert 'key "a"' in muxctl("genkey", "a", cwd=tmp_path, env={}).stdout
     assert not list(tmp_path.iterdir())
 
 
 def test_write_error_is_a_failure():
     """A partly printed key is unusable."""
     with open("/dev/full", "w", encoding="ascii") as full:
-        done = subprocess.run([mux.CTL, "genkey", "a"], stdout=full,
-                              stderr=subprocess.PIPE, text=True, check=False)
-    assert done.returncode == 3
+        done = muxctl("genkey", "a", status=3, stdout=full)
     assert "standard output: No space left" in done.stderr

@@ -48,7 +48,7 @@ def fixture_compare(servers, tmp_path):
     timeout is short, because compare waits for it to confirm a difference."""
     file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
         as_targets(servers, timeout_ms=500)))
-    return functools.partial(muxctl, file, "compare")
+    return functools.partial(muxctl, "-f", file, "compare")
 
 
 @pytest.fixture(name="update")
@@ -91,7 +91,7 @@ same.example.org. 600 IN A 192.0.2.1
 ; example.org.: on bind knot, not on pdns
 old.example.org. 300 IN A 192.0.2.3
 """)
-    found = muxctl(compare.args[0], "sync", FORWARD, "--from", "pdns",
+    found = muxctl("-f", compare.args[1], "sync", FORWARD, "--from", "pdns",
                    "--dry-run", status=1).stdout
     for block in found.split("; example.org.: at ")[1:]:
         names, *lines = block.splitlines()
@@ -107,7 +107,7 @@ def test_signed_zones_are_synced(servers, tmp_path):
     servers["pdns"].edit("add c1 60 CNAME new", "add c2 60 CNAME new")
     for name in ("bind", "knot"):
         servers[name].edit("add c1 60 CNAME old", "add c2 60 TXT old")
-    muxctl(file, "sync", FORWARD, "--from", "pdns", "--yes")
+    muxctl("-f", file, "sync", FORWARD, "--from", "pdns", "--yes")
     for server, host in itertools.product(servers.values(), ("c1", "c2")):
         assert values(lookup(server.port, host, "CNAME")) == [f"new.{FORWARD}"]
 
@@ -122,6 +122,6 @@ def test_refused_transfer_is_explained(servers, tmp_path, name):
             target["tsig"] = other.config()
     file = mux.write_secret(tmp_path / "ddns-mux.conf",
                             mux.config_text(targets))
-    [line] = muxctl(file, "compare", status=2).stderr.splitlines()
+    [line] = muxctl("-f", file, "compare", status=2).stderr.splitlines()
     assert line.startswith(
         f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); check")

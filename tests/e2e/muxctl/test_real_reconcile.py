@@ -90,8 +90,8 @@ class Site:
                              self.status()["zones"]), f"no reason {reason}")
 
     def sync(self, source, *words, **kwargs):
-        return muxctl(self.daemon.file, "sync", self.zone, "--from", source,
-                      *words, **kwargs)
+        return muxctl("-f", self.daemon.file, "sync", self.zone, "--from",
+                      source, *words, **kwargs)
 
     def resolve(self, source):
         """Syncs from source. Checks that all servers then have its data, and
@@ -147,7 +147,7 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
     for line in lost:
         assert f"update delete {line}\n" in plan.replace(" IN ", " ")
     assert ("_ddns-mux" in str(site.everything())) == is_synced
-    assert muxctl(site.daemon.file, "compare", site.zone).stdout == ""
+    assert muxctl("-f", site.daemon.file, "compare", site.zone).stdout == ""
 
 
 def audited(site, directory, *words):
@@ -350,7 +350,8 @@ def test_sync_without_a_zone_copies_all_synced_zones(farm, tmp_path):
         file = mux.write_secret(tmp_path / "conf", mux.config_text(
             [source.as_target("source", zones="example."),
              other.as_target("other")], **settings))
-        return muxctl(file, "sync", "--from", "source", "--yes", status=status)
+        return muxctl("-f", file, "sync", "--from", "source", "--yes",
+                      status=status)
     assert "name a zone" in sync(3).stderr
     done = sync(2, sync_zones=["a.example.", *synced])
     assert done.stdout.endswith("have failed or still differ: 1 of 3\n")
@@ -390,15 +391,16 @@ def test_wrong_source_changes_no_zone(farm, tmp_path, kind, nkept, nlost, text):
     def everything():
         return [server.axfr(zone) for server in (ns1, ns2) for zone in zones]
     before = everything()
-    error = muxctl(file, "sync", "--from", "ns2", "--yes", status=3).stderr
+    error = muxctl("-f", file, "sync", "--from", "ns2", "--yes",
+                   status=3).stderr
     assert everything() == before
     assert f"{zones[1]}: copying from ns2 would {text}" in error
 
     advice, = re.findall('"ddns-muxctl (.*)"', error)
-    question = muxctl(file, *advice.split(), status=1).stdout
+    question = muxctl("-f", file, *advice.split(), status=1).stdout
     assert f"; names that ns1 will lose: {nlost}\n" in question
-    muxctl(file, *advice.split(), "--yes")
-    muxctl(file, "sync", "--from", "ns2", "--yes")
+    muxctl("-f", file, *advice.split(), "--yes")
+    muxctl("-f", file, "sync", "--from", "ns2", "--yes")
     assert all(data(ns1, zone) == data(ns2, zone) for zone in zones)
 
 

@@ -4,13 +4,13 @@ import contextlib
 import functools
 import json
 import struct
-import subprocess
 
 import mux
 import wire
 from authority import SOA_RR, Primary, Transfer, ZoneServer
 from client import TIMEOUT_S
 from daemon_util import memory_kb, wait_for
+from mux import muxctl
 from wire import AXFR, ZONE, message, question, rr, sign
 
 # doc/design/SYNC.md 9: 256 MiB of differences and 64 MiB of digests per target.
@@ -75,18 +75,17 @@ def test_flood_is_bounded_and_fails_only_its_target(start, stack):
     assert "too large to compare" in found["flooder"]
 
 
-def muxctl(stack, tmp_path, target, *words):
+def run_against(stack, tmp_path, target, *words):
     """Runs ddns-muxctl on that target and an empty one."""
     groups = [stack.enter_context(t).config(name=f"t{number}", timeout_ms=1000)
               for number, t in enumerate((target, Primary()), 1)]
     file = mux.write_secret(tmp_path / "conf", mux.config_text(groups))
-    return subprocess.run([mux.CTL, "-f", file, *words], capture_output=True,
-                          text=True, timeout=2 * TIMEOUT_S, check=False)
+    return muxctl("-f", file, *words, status=None)
 
 
 def test_muxctl_reports_a_flood(stack, tmp_path):
-    done = muxctl(stack, tmp_path, Flooder(new_contact, FLOOD),
-                  "sync", ZONE, "--from", "t1", "--yes")
+    done = run_against(stack, tmp_path, Flooder(new_contact, FLOOD),
+                       "sync", ZONE, "--from", "t1", "--yes")
     line, = done.stderr.splitlines()
     assert done.returncode == 2 and "t1: too large to compare" in line
 
@@ -94,8 +93,8 @@ def test_muxctl_reports_a_flood(stack, tmp_path):
 def test_many_records_of_one_name_take_little_time(stack, tmp_path):
     """Inserting each into a sorted list would take minutes."""
     count = 100_000
-    done = muxctl(stack, tmp_path, Flooder(new_address, count),
-                  "compare", ZONE)
+    done = run_against(stack, tmp_path, Flooder(new_address, count),
+                       "compare", ZONE)
     assert done.returncode == 1, done.stderr
     assert done.stdout.count(LONG_NAME) >= count
 

@@ -110,7 +110,7 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
     add("two")
     unsigned.start()
     wait_for(lambda: has("two"), "not repaired", 60)
-    done = muxctl(daemon.file, "compare", FORWARD)
+    done = muxctl("-f", daemon.file, "compare", FORWARD)
     assert done.stdout + done.stderr == "", "output would trigger cron mail"
     signed.stop()
     assert {"one", "two"} <= transfer(daemon, key=KEY, origin=FORWARD)

@@ -27,6 +27,7 @@ import mux
 import needs
 from client import TIMEOUT_S, Tcp, Udp
 from daemon_util import wait_for
+from mux import muxctl
 from namespace import free_port
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      key_text, random_key, unconfined, without_metadata,
@@ -297,8 +298,7 @@ def test_commands_accept_an_address_as_a_name(site_of):
             daemon.ctl(command, name)
     for words in (["sync", FORWARD, "--from", names[1], "--yes"],
                   ["compare", FORWARD, *names]):
-        subprocess.run([mux.CTL, "-f", daemon.file, *words], check=True,
-                       timeout=TIMEOUT_S)
+        muxctl("-f", daemon.file, *words, timeout=TIMEOUT_S)
 
 
 class BindWithViews(Bind):
