@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: ISC
-"""ddns-muxctl: compare, sync, init, export and genkey."""
+"""The commands that ddns-muxctl carries out itself."""

@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: ISC
-"""The sandbox, and faults of the host and its clock."""
+"""The sandbox, faults of the host and its clock, and the test tools."""

@@ -1,2 +1,0 @@
-# SPDX-License-Identifier: ISC
-"""The probe command."""
