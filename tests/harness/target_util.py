@@ -3,6 +3,7 @@
 reported as SERVFAIL."""
 import contextlib
 import itertools
+import re
 import socket
 import types
 
@@ -104,3 +105,9 @@ def always(target, behaviour):
     """Sets the behaviour for forwarded updates and for probes."""
     target.reset(behaviour)
     target.own_default = behaviour
+
+
+def count(daemon, pattern, label):
+    """Returns the number of log lines that match DOWN or UP for a target."""
+    return sum(bool(re.search(pattern.format(label), line))
+               for line in daemon.log.lines)

@@ -1,22 +1,17 @@
 # SPDX-License-Identifier: ISC
-"""Zone sync and real servers: permissions, refusals, sizes, status, load."""
-import time
-
+"""A real server refuses or ignores a transfer, a stamp or a record. The status
+names the cause, and everything else is repaired."""
 import pytest
 
 from servers import FORWARD
-from sync_rig import (DAY_S, KINDS, POLL_S, claim, data, dhcid, eventually,
-                      marker, reconfigure, release, renew, restrict_types,
-                      serial, stamp, values)
+from sync_rig import (DAY_S, KINDS, claim, data, eventually, marker,
+                      reconfigure, release, restrict_types, stamp)
 
 NO_TRANSFER = {
     "pdns": ("allow-axfr-ips=127.0.0.0/8", "disable-axfr=yes"),
     "bind": ("allow-transfer {{ {host}; }}", "allow-transfer {{ none; }}"),
     "knot": ("[update, transfer]", "update"),
 }
-
-
-# Permissions and refusals
 
 
 @pytest.mark.parametrize("kind", KINDS)
@@ -140,99 +135,6 @@ def test_marker_that_fails_every_guard_shows_in_status(rig):
     link.on_transfer = lambda _: bind.edit("delete _ddns-mux", "add " + shown)
     link.is_cut = False
     daemon.wait_problem(bind, "bookkeeping record")
-
-
-# Sizes
-
-
-def test_300_names_with_two_records_fit_one_update(rig):
-    """From the second time on, the prerequisites carry the old stamps."""
-    daemon, *targets = rig.start(*KINDS, require_confirmation="all")
-    names = [f"workstation-{n}" for n in range(300)]
-    links = daemon.links.values()
-    # A pass would send repairs to a target that is still applying the update.
-    with daemon.without_transfers(*targets):
-        for iteration in "12":
-            before = [link.updates for link in links]
-            daemon.update(*(line for name in names for line in (
-                f"add {name} 60 A 192.0.2.{iteration}",
-                f"add {name} 60 {dhcid(name)}")))
-            assert [link.updates - 1 for link in links] == before
-    rig.verify(daemon)
-
-
-def test_update_too_large_for_its_stamps_is_refused_whole(rig):
-    daemon, *_ = rig.start("bind", "knot")
-    assert daemon.send(*(f"add h{n} 60 A 192.0.2.1"
-                         for n in range(1000))) == "REFUSED"
-    daemon.wait_log("too large for a synced zone")
-    rig.verify(daemon)
-
-
-def test_name_with_more_types_than_a_stamp_lists_is_repaired(rig):
-    daemon, _, stale = rig.start("bind", "knot")
-    with daemon.without_hints(stale):
-        for n in range(12):
-            daemon.update(rf"add www 60 TYPE{65280 + n} \# 1 00")
-    rig.converge(daemon)
-
-
-# Status and load
-
-
-def test_stale_target_serves_no_client_and_delays_no_update(rig):
-    daemon, stale, _ = rig.start("pdns", "bind")
-    link = daemon.links[stale]
-    link.transfer_gate.clear()
-    transfers = link.transfers
-    with daemon.without_hints(stale):
-        daemon.update(*claim("laptop", "one"))
-        assert daemon.status(stale)["state"] != "in sync"
-    eventually(lambda: link.transfers > transfers, True)
-
-    # The target is up, and the pass cannot end.
-    daemon.update(*renew("laptop", "one", "192.0.2.7"))
-    for _ in range(10):
-        assert values(daemon.lookup("laptop", "A")) == ["192.0.2.7"]
-    assert "laptop" in daemon.transfer()
-    daemon.ctl("status", status=1)
-    link.transfer_gate.set()
-    rig.converge(daemon)
-    daemon.ctl("status")
-
-
-def test_distant_targets_get_the_update(rig):
-    daemon, *_ = rig.start("pdns", "knot", client_deadline_ms=400)
-    for link in daemon.links.values():
-        link.delay_s = 0.28
-    daemon.update(*claim("laptop", "one"))
-    for link in daemon.links.values():
-        link.delay_s = 0
-    rig.verify(daemon)
-
-
-def test_no_pass_runs_while_serials_are_unchanged(rig):
-    daemon, *_ = rig.start(*KINDS)
-    daemon.update(*claim("laptop", "one"))
-    daemon.wait()
-
-    def load(server):
-        link = daemon.links[server]
-        return link.transfers, link.updates, serial(server)
-    with rig.unchanged(load):
-        time.sleep(2 * POLL_S + 1)  # there is no event to wait for
-    daemon.ctl("status")
-
-
-def test_lost_connection_withdraws_in_sync(rig):
-    """A server can be restarted with other data before a probe fails."""
-    daemon, server, _ = rig.start("pdns", "bind")
-    link = daemon.links[server]
-    link.transfer_gate.clear()
-    link.disconnect()
-    daemon.wait_state(server, "unverified")
-    link.transfer_gate.set()
-    daemon.wait_state(server, "in sync")
 
 
 def test_client_can_delete_a_record_that_one_target_refuses(rig):

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Interleavings that random faults have found, made deterministic."""
+"""Updates, passes and several muxes that race on real servers."""
 import concurrent.futures
 import threading
 import time
@@ -16,6 +16,9 @@ from sync_rig import (HOUR_S, KINDS, claim, data, eventually, leases, release,
 # A request that a test holds back must not time out, however busy the host is.
 HELD = {"timeout_ms": int(1000 * TIMEOUT_S)}
 RCODE_MASK = 0x0f  # in the fourth octet of a response
+
+
+# Interleavings that random faults have found, made deterministic
 
 
 def test_loser_of_a_race_is_not_acknowledged(rig):
@@ -253,3 +256,63 @@ def test_delayed_removal_does_not_delete_a_repeated_lease(rig, kind):
     is_repeated.set()
     eventually(lambda: dns.rcode.NXRRSET in rcodes, True)
     rig.verify(daemon)
+
+
+# Several muxes
+
+
+@pytest.mark.core
+def test_new_daemon_repairs_what_a_lost_one_left(rig):
+    lost, one, two = rig.start("pdns", "knot")
+    with lost.without(two):
+        lost.update(*claim("laptop", "one"), "delete www")
+        lost.kill()
+    assert data(one) != data(two)
+    rig.converge(rig.daemon())
+
+
+@pytest.mark.core
+def test_later_change_survives_a_partition(rig):
+    left, one, two = rig.start("pdns", "pdns")
+    right, *_ = rig.start()
+    names = [f"host{n}" for n in range(60)]
+    for name in names:
+        left.update(*claim(name, name))
+    with left.without(two), right.without(one):
+        for n, name in enumerate(names):
+            (left, right)[n % 2].update(*renew(name, name, "192.0.2.1"))
+        for n, name in enumerate(names):
+            (right, left)[n % 2].update(
+                *renew(name, name) if n % 3 else release(name, name))
+        # Different RRsets of one name are merged.
+        left.update("add www 3600 AAAA 2001:db8::81")
+        right.update("delete www TXT")
+    rig.converge(left, right)
+
+
+@pytest.mark.core
+def test_cname_and_address_from_a_partition_resolve_to_the_later(rig):
+    left, one, *others = rig.start("bind", "pdns", "signed-knot")
+    right, *_ = rig.start()
+    with left.without(*others), right.without(one):
+        assert right.send("add a 60 CNAME www",
+                          "add b 60 A 192.0.2.1") == "NOERROR"
+        right.update("add c 60 A 192.0.2.1")  # the clock advances
+        left.update("add a 60 A 192.0.2.2", "add b 60 CNAME www")
+    rig.converge(left, right)
+
+
+@pytest.mark.core
+def test_two_daemons_never_give_one_name_to_two_clients(rig):
+    for kind in KINDS:
+        rig.add(kind)
+    daemons = rig.daemon(), rig.daemon()
+    rig.verify(*daemons)
+    with concurrent.futures.ThreadPoolExecutor(2) as pool:
+        for n in range(30):
+            claims = [claim(f"h{n}", client, f"192.0.2.{client}")
+                      for client in "12"]
+            rcodes = list(pool.map(lambda d, c: d.send(*c), daemons, claims))
+            assert rcodes.count("NOERROR") == 1, rcodes
+            rig.control.edit(*claims[rcodes.index("NOERROR")])
+    rig.converge(*daemons)

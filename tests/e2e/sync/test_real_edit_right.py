@@ -1,0 +1,344 @@
+# SPDX-License-Identifier: ISC
+"""Which real server has the right to edit: the source loses it with its data,
+or to another source (doc/design/SYNC.md 2, rule 7)."""
+import copy
+import functools
+import re
+import subprocess
+
+import pytest
+
+from servers import FORWARD, REVERSE4, zone_file
+from sync_cases import MANY_LEASES, delete_leases, host_names, status_text
+from sync_rig import (DAY_S, HOUR_S, KINDS, QUICK_START, STATIC, Daemon, claim,
+                      data, eventually, leases, marker, reconfigure, release,
+                      restrict_types, stamp)
+
+NO_RIGHT = "by hand are not copied"
+CLAIMED = "another server claims to be the edit source"
+
+
+# Losses on the source
+
+LEASES = leases(50)
+
+
+def load_zone(server, records):
+    path = server.dir / "deployed.zone"
+    path.write_text(zone_file(FORWARD) + records)
+    server.pdnsutil("load-zone", FORWARD, path)
+
+
+def assert_edits_are_replicated(rig, daemon, source):
+    rig.verify(daemon)
+    rig.edit(source, "add printer 60 A 192.0.2.9", "delete h0")
+    rig.verify(daemon)
+
+
+@pytest.mark.parametrize("records", [
+    STATIC, STATIC + LEASES,
+    STATIC.replace("192.0.2.25", "192.0.2.24") + "retired A 192.0.2.1\n" +
+    marker(8 * DAY_S, 9 * DAY_S)],
+    ids=["reinstalled", "backup-without-marker", "old-backup"])
+def test_source_that_lost_records_is_refilled(rig, records):
+    daemon, source, healthy = rig.quick_start(
+        "pdns", "pdns", records=STATIC + LEASES + marker(DAY_S, 2 * DAY_S))
+    daemon.update(*claim("pc", "one"))
+    daemon.wait()
+    load_zone(source, records)
+    assert_edits_are_replicated(rig, daemon, source)
+    assert all(line.startswith("h0.") for line in daemon.removed(healthy))
+    daemon.wait_log(f"target {source.name}: (no bookkeeping record|restored)")
+
+
+def delete_all_addresses(server):
+    server.sql("DELETE FROM records WHERE type = 'A'")
+
+
+def load_truncated_zone(server):
+    """The file ends after the records of ddns-mux and some of the leases."""
+    lines = sorted(server.axfr(), key=lambda rr: ("_ddns-mux" not in rr, rr))
+    load_zone(server, "\n".join(lines[:30]) + "\n")
+
+
+@pytest.mark.parametrize("lose", [
+    functools.partial(load_zone, records=STATIC.replace(
+        "192.0.2.25", "192.0.2.24") + "retired A 192.0.2.1\n"),
+    delete_all_addresses, load_truncated_zone],
+    ids=["old-zone-file", "all-addresses", "truncated-load"])
+def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
+    """It stays held when new leases have made it a small part of the zone."""
+    daemon, source, healthy = rig.quick_start("pdns", "pdns",
+                                              records=STATIC + LEASES)
+    daemon.update(*claim("pc", "one"))
+    daemon.wait()
+    lose(source)
+    daemon.ctl("verify")
+    daemon.wait_reason(source, NO_RIGHT)
+    assert NO_RIGHT in " ".join(daemon.ctl("status", status=1).split())
+
+    for first in range(0, 900, 300):
+        daemon.update(*(f"add new{first + n} 60 A 192.0.2.1"
+                        for n in range(300)))
+    daemon.reload()
+    daemon.run_pass()
+    assert NO_RIGHT in daemon.status(source)["reason"]
+    assert data(healthy) == data(rig.control)
+    daemon.sync_from(healthy)
+    assert_edits_are_replicated(rig, daemon, source)
+
+
+def test_loss_is_held_while_the_source_refuses_its_new_marker(rig):
+    """The deletions that are left would pass for an ordinary edit."""
+    daemon, source, healthy = rig.quick_start("knot", "knot",
+                                              records=leases(20))
+    restrict_types(source, "A", stamps=False)
+    source.edit(*(f"delete h{n} A" for n in range(20)))
+    daemon.ctl("verify")
+    daemon.wait_state(healthy, "conflict")
+    source.edit(*(f"add h{n} 600 A 192.0.2.100" for n in range(15)))
+    reconfigure(source)
+    daemon.ctl("verify")
+    eventually(lambda: " edits" in str(source.axfr()), False)
+    daemon.run_pass()
+    assert data(healthy) == data(rig.control)
+
+
+def test_loss_of_leases_with_their_stamps_counts_as_deletions(rig):
+    """The static records alone are less than a tenth of the zone."""
+    daemon, source, healthy = rig.quick_start("pdns", "pdns")
+    daemon.update(*(f"add new{n} 60 A 192.0.2.1" for n in range(300)))
+    daemon.wait()
+    load_zone(source, "".join(f"{line}\n" for line in source.axfr()
+                              if line.startswith("_ddns-mux.")))
+    daemon.ctl("verify")
+    daemon.wait_reason(source, f"--from {healthy.name}")
+    assert data(healthy) == data(rig.control)
+
+
+@pytest.mark.parametrize("is_marked", [False, True], ids=["new", "synced"])
+def test_copies_that_differ_when_the_setting_is_added_are_kept(rig, is_marked):
+    records = LEASES + marker(DAY_S, 2 * DAY_S) * is_marked
+    healthy = rig.add("pdns", STATIC + records)
+    source = rig.add("pdns", STATIC.replace("www A", "web A") + records)
+    with rig.unchanged():
+        daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
+        daemon.wait_reason(source, NO_RIGHT)
+        daemon.run_pass()
+    daemon.sync_from(healthy)
+    assert_edits_are_replicated(rig, daemon, source)
+
+
+# Mass deletions
+
+
+@pytest.mark.parametrize("fault, ended", [
+    ("down", 20), ("reloaded", 20), ("restored", 20),
+    pytest.param("down", 140, marks=pytest.mark.slow),
+    pytest.param("restored", 140, marks=pytest.mark.slow)])
+def test_leases_that_end_during_an_outage_are_no_mass_deletion(rig, fault,
+                                                               ended):
+    daemon, source, other = rig.quick_start("pdns", "pdns", records=MANY_LEASES)
+
+    def end_leases():
+        for name in host_names(range(ended)):
+            daemon.update(*release(name, name))
+    if fault == "restored":
+        backup = other.backup()
+        daemon.wait()
+        end_leases()
+        daemon.wait()
+    with other.stopped():
+        if fault == "restored":
+            other.restore(backup)
+        else:
+            end_leases()
+        if fault == "reloaded":
+            daemon.reload()  # which discards the hints
+        rig.edit(source, "delete www AAAA")
+    rig.converge(daemon)
+    rig.edit(source, "add printer 60 A 192.0.2.9")
+    rig.verify(daemon)
+
+
+@pytest.mark.parametrize("observer", ["other-mux", "reloaded"])
+def test_mass_deletion_is_reported_for_the_whole_zone(rig, observer):
+    daemon, source, other = rig.quick_start("pdns", "pdns", records=MANY_LEASES)
+    second, *_ = rig.quick_start()
+    with second.without_transfers(source, other):
+        delete_leases(daemon, source, 30)
+    if observer == "reloaded":
+        daemon.reload()
+    reporter = daemon if observer == "reloaded" else second
+    reporter.run_pass()
+    text = status_text(reporter)
+    assert "30 names are on pdns-2 but not on pdns-1" in text
+    assert set(re.findall(r'"(ddns-muxctl sync [^"]*)"', text)) == {
+        f"ddns-muxctl sync {FORWARD} --from {server.name}"
+        for server in rig.servers}
+
+
+# The setting
+
+
+def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):
+    partial, full, other = (rig.add("knot") for _ in range(3))
+    partial.as_target = functools.partial(partial.as_target, zones=[FORWARD])
+    daemon, *_ = rig.start(**QUICK_START,
+                           sync_edits_from=[partial.name, full.name])
+    rig.edit(partial, "add printer 60 A 192.0.2.9")
+    rig.edit(full, f"add 9 60 PTR printer.{FORWARD}", zone=REVERSE4)
+    full.edit("add stray 60 A 192.0.2.1")
+    other.edit(f"add 1 60 PTR stray.{FORWARD}", zone=REVERSE4)
+    rig.verify(daemon)
+    for server in full, other:
+        assert data(server, REVERSE4) == data(rig.control, REVERSE4)
+
+
+def test_reload_removes_the_source(rig):
+    daemon, source, other = rig.quick_start("pdns", "pdns")
+    del daemon.settings["sync_edits_from"]
+    daemon.reload()
+    daemon.wait()
+    assert not any(" edits" in str(server.axfr()) for server in rig.servers)
+    source.edit("delete www")
+    with rig.unchanged():
+        daemon.run_pass()
+    assert daemon.status(other)["state"] == "conflict"
+
+
+def test_zone_marked_by_version_0_2_0_keeps_working(rig):
+    """Its checkpoints were hourly, and its nonces random. One target has missed
+    an update, and the refill of another has not ended."""
+    old = STATIC + marker(1.5 * HOUR_S, 2.5 * HOUR_S)
+    source = rig.add("pdns",
+                     old + "pc 600 A 192.0.2.1\n" + stamp("pc", 60, "A"))
+    rig.add("bind", old)
+    rig.add("knot", "mail A 192.0.2.25\n" +
+            marker(None, 2.5 * HOUR_S, nonce=0x9e3779b9))
+    daemon, *_ = rig.quick_start()
+    daemon.update(*claim("laptop", "one"))
+    rig.edit(source, "delete pc", "delete www AAAA")
+    rig.verify(daemon)
+
+
+# Moving sync_edits_from
+
+
+def assert_wait_tells_the_truth(rig, daemon, source):
+    """Either "wait" succeeds and an edit on the source spreads, or it fails
+    and status names the setting."""
+    def has_succeeded():
+        return subprocess.run(daemon.ctl_command("wait", "--timeout", "3"),
+                              capture_output=True, check=False).returncode == 0
+    for _ in range(10):
+        if has_succeeded():
+            rig.edit(source, f"add on-{source.name} 60 A 192.0.2.9")
+            rig.verify(daemon)
+            return
+        if "sync_edits_from" in status_text(daemon):
+            daemon.ctl("status", status=1)
+            return
+    pytest.fail(status_text(daemon))
+
+
+def test_source_is_moved_on_one_mux_of_a_pair(rig):
+    left, old, new = rig.quick_start("pdns", "pdns")
+    right, *_ = rig.quick_start()
+    right.reload(sync_edits_from=new.name)
+    for daemon in (right, left) * 2:
+        daemon.run_pass()
+    assert_wait_tells_the_truth(rig, right, new)
+    assert_wait_tells_the_truth(rig, left, old)
+
+    left.reload(sync_edits_from=new.name)
+    rig.verify(left, right)
+    rig.edit(new, "delete www")
+    rig.verify(left, right)
+
+
+def test_old_source_is_restored_from_before_the_move(rig):
+    daemon, old, new = rig.quick_start("pdns", "pdns")
+    backup = old.backup()
+    daemon.reload(sync_edits_from=new.name)
+    daemon.wait()
+    rig.edit(new, "add printer 60 A 192.0.2.9")
+    rig.verify(daemon)
+    old.restore(backup)
+    rig.converge()
+    assert_wait_tells_the_truth(rig, daemon, new)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_source_of_the_mux_that_was_reloaded_last_wins(rig, kind):
+    left, one, two = rig.quick_start(kind, kind)
+    left.reload()  # after which no zone needs a transfer
+    left.wait_state(one, "in sync")
+    with left.without_transfers(one, two):
+        right, *_ = rig.start(**QUICK_START, sync_edits_from=two.name)
+    rig.assert_writes_end(left, right)
+    left.wait_problem(one, CLAIMED)
+    assert "degraded" in left.ctl("status", status=1)
+
+    with left.without_transfers(one, two):
+        one.edit("add printer 60 A 192.0.2.9")
+        rig.edit(two, "add scanner 60 A 192.0.2.8")
+        rig.verify(right)
+    eventually(lambda: right.removed(one),
+               {f"printer.{FORWARD} 60 A 192.0.2.9"})
+
+    left.reload()
+    left.wait()
+    right.run_pass()
+    right.wait_problem(two, CLAIMED)
+    right.reload(sync_edits_from=one.name)
+    rig.edit(one, "delete www")
+    rig.verify(left, right)
+
+
+@pytest.mark.parametrize("source", ["none", "refusing", "unreachable"])
+def test_mux_that_cannot_take_the_right_stops_trying(rig, source):
+    """It can remove the other mux's flag, which that mux then grants again."""
+    left, one, two = rig.quick_start("knot", "knot")
+    settings = {} if source == "none" else {"sync_edits_from": two.name}
+    right = Daemon(rig, **QUICK_START, **settings)
+    if source == "refusing":
+        restrict_types(two, "A", stamps=False)
+    elif source == "unreachable":
+        right.links[two].cut()
+    rig.stack.enter_context(right)
+    rig.assert_writes_end(left, right)
+    assert " edits" in str(one.axfr())
+
+
+@pytest.mark.parametrize("kind", ["bind", "knot"])
+def test_flag_on_a_server_that_refuses_updates_causes_no_writes(rig, kind):
+    """It is like a secondary that is added before its promotion."""
+    daemon, source, other = rig.quick_start(kind, kind)
+    refusing = rig.add(kind, "".join(f"{line}\n" for line in source.axfr()))
+    restrict_types(refusing, "MX", stamps=False)
+    daemon.reload(sync_zones=[FORWARD])
+    rig.assert_writes_end(daemon)
+    daemon.wait_state(source, "in sync")
+    rig.edit(source, "add printer 60 A 192.0.2.9")
+    daemon.run_pass()
+    eventually(lambda: data(other), data(rig.control))
+    reconfigure(refusing)
+    rig.converge(daemon)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_shared_database_is_reported_and_causes_no_writes(rig, kind):
+    """One server behind two links stands for two with one database."""
+    daemon, source = rig.quick_start(kind)
+    twin = copy.copy(source)
+    twin.name = "twin"
+    rig.servers.append(twin)
+    daemon.reload()
+    daemon.ctl("wait", "--timeout", "3", status=1)
+    daemon.wait_problem(source, CLAIMED)
+    rig.assert_writes_end(daemon)
+    daemon.update(*claim("pc", "one"))
+    rig.servers.remove(twin)
+    daemon.reload()
+    rig.verify(daemon)

@@ -1,0 +1,103 @@
+# SPDX-License-Identifier: ISC
+"""A pass repairs what a real server has missed, without an operator
+(doc/design/SYNC.md 2, rule 5)."""
+import pytest
+
+from servers import FORWARD
+from sync_cases import BEFORE, CHANGES, SIGNED
+from sync_rig import CHILD, KINDS, claim, data, eventually
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("holder, stale", [
+    ("bind", KINDS), ("signed-bind", SIGNED), ("bind", ("inline-bind",))],
+    ids=["unsigned", "signed", "inline-signed"])
+def test_every_kind_of_missed_change_is_repaired(rig, holder, stale):
+    daemon, holder, *stale = rig.start(holder, *stale, records=BEFORE)
+    before = data(holder)
+    with daemon.without_hints(*stale):
+        for lines in CHANGES:
+            daemon.update(*lines)
+    rig.converge(daemon)
+    for server in stale:
+        eventually(lambda s=server: before - data(s) - daemon.removed(s), set())
+    assert not daemon.removed(holder)
+
+
+@pytest.mark.core
+def test_long_txt_string_loaded_by_pdnsutil_is_repaired(rig):
+    for server in rig.add("pdns"), rig.add("pdns"):
+        server.add_record("key", "TXT", f'"{"x" * 300}"')
+    rig.control.edit(f'add key 3600 TXT "{"x" * 255}" "{"x" * 45}"')
+    daemon, _, stale = rig.start()
+    with stale.stopped():
+        daemon.update('add key 3600 TXT "another"')
+    rig.verify(daemon)
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("kind, rtype, rdata", [
+    ("pdns", "LUA", "A \"pickrandom({'192.0.2.1','192.0.2.2'})\""),
+    ("pdns", "ALIAS", "www.example.net."),
+    ("knot", "TYPE65280", r"\# 3 00c00c")], ids=["LUA", "ALIAS", "private"])
+def test_special_types_survive_a_repair_and_fill_a_target(rig, kind, rtype,
+                                                          rdata):
+    rig.control = rig.launch(kind, "control", f"pool {rtype} {rdata}\n")
+    daemon, _, stale = rig.start(kind, kind, records=f"pool {rtype} {rdata}\n")
+    assert any(" TYPE65" in line for line in data(stale))
+    with daemon.without_hints(stale):
+        daemon.update('add pool 60 TXT "beside"')
+    rig.converge(daemon)
+    stale.wipe()
+    rig.verify(daemon)
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("fault", ["refused", "silent"])
+def test_update_missed_during_a_network_fault_is_repaired(rig, fault):
+    """The timeout is short, because the target has to go down."""
+    daemon, _, stale = rig.start("knot", "knot", timeout_ms=2000)
+    with daemon.without(stale, fault=fault):
+        daemon.update(*claim("laptop", "one"))
+        daemon.wait_log(f"target {stale.name}: down")
+        assert data(stale) != data(rig.control)
+    rig.converge(daemon)
+
+
+@pytest.mark.core
+def test_parent_and_hosted_child_are_repaired_separately(rig):
+    daemon, _, *stale = rig.start("bind", *KINDS, sync_zones=[FORWARD, CHILD])
+    with daemon.without_hints(*stale):
+        daemon.update("add lab 3600 NS ns2.example.net.",
+                      "add ns.lab 3600 A 192.0.2.58")
+        daemon.update("delete bench", 'add @ 60 TXT "child"', zone=CHILD)
+    rig.converge(daemon)
+    rig.converge(daemon, zone=CHILD)
+
+
+@pytest.mark.core
+def test_repaired_record_in_mixed_case_can_be_deleted_by_value(rig):
+    daemon, _, stale = rig.start("pdns", "pdns")
+    records = list(enumerate(f"{start} Host.example.net." for start in
+                             ("CNAME", "PTR", "MX 1", "SRV 1 1 1", "NS")))
+    with daemon.without_hints(stale):
+        daemon.update(*(f"add r{n} 60 {rr}" for n, rr in records))
+    rig.verify(daemon)
+    daemon.update(*(f"delete r{n} {rr}" for n, rr in records))
+    rig.verify(daemon)
+
+
+def hosts(count):
+    return "".join(f"h{n} A 192.0.2.1\n" for n in range(count))
+
+
+def test_thousands_of_removed_records_are_all_logged(rig):
+    daemon, _, stale = rig.start("bind", "knot", records=hosts(3000))
+    before = data(stale)
+    with daemon.without_hints(stale):
+        for first in range(0, 3000, 300):
+            daemon.update(*(f"delete h{first + n}" for n in range(300)))
+    daemon.wait()
+    removed = before - data(stale)
+    assert len(removed) == 3000
+    eventually(lambda: daemon.removed(stale), removed)
