@@ -55,7 +55,7 @@ BEFORE = {
                    pdnsutil set-meta $zone TSIG-ALLOW-AXFR other-key
                done
                chown -R pdns:pdns /var/lib/powerdns""",
-    "pdns-3": "rm -f /etc/powerdns/pdns.d/* /var/lib/powerdns/*",
+    "pdns-3": "rm -rf /etc/powerdns/pdns.d/* /var/lib/powerdns/*",
     "web": "true",
     "laptop": """ip addr flush dev eth0
                  printf '%s\\n' nodelay noarp noipv4ll noipv6rs ia_na \
