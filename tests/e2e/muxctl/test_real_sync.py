@@ -25,6 +25,7 @@ MIXED = ("pdns", "bind", "knot")
 # Without stamps, a difference is confirmed after this time.
 SHORT_TIMEOUT = {"timeout_ms": 3000}
 VERIFIED = "; verified: no differences\n"
+TOO_MANY_FOR_BIND = [f"add p 60 A 192.0.2.{n}" for n in range(101)]
 
 
 def set_marker(text):
@@ -232,8 +233,7 @@ def test_more_private_types_than_a_stamp_lists(make_site):
 
 def test_refused_rrset_is_named_and_the_rest_written(make_site):
     site = make_site(("pdns", "bind"))
-    site.edit("pdns", "add p 60 TXT x",
-              *(f"add p 60 A 192.0.2.{n}" for n in range(101)))
+    site.edit("pdns", "add p 60 TXT x", *TOO_MANY_FOR_BIND)
     done = site.sync("pdns", "--yes", status=2)
     assert f"bind: p.{site.zone} A refused" in done.stderr
     assert f'p.{site.zone} 60 TXT "x"' in site.data("bind")
@@ -271,6 +271,18 @@ def test_wrong_marker_is_replaced(make_site, reason, where, source):
         source, "--name", f"ours.{site.zone}", "--yes", status=3).stderr
     site.resolve(source)
     assert site.update("add theirs 60 A 192.0.2.1") == "NOERROR"
+
+
+def test_incomplete_copy_gets_no_marker(make_site):
+    """With a marker, it would seem to have deleted what it has refused."""
+    site = make_site(("pdns", "bind"))
+    site.daemon.stop()
+    site.edit("pdns", *TOO_MANY_FOR_BIND)
+    site.edit("bind", *set_marker("x"))
+    done = site.sync("pdns", "--yes", status=2)
+    assert f"bind: p.{site.zone} A refused" in done.stderr
+    assert f'_ddns-mux.{site.zone} 1 TXT "x"' in site.servers["bind"].axfr(
+        site.zone)
 
 
 def test_daemon_verifies_at_once(make_site):
@@ -320,6 +332,20 @@ def test_update_that_one_target_got_meanwhile_survives(make_site, holder,
                   f"add {site.stamp_owner('a')} 1 CNAME "
                   f"{version(-1)}-10.invalid.")
     assert f'a.{site.zone} 60 TXT "new"' in site.data("bind")
+
+
+def test_name_whose_guard_fails_on_the_source_is_not_deleted(make_site):
+    """The source gets the record while the operator reads the plan. Its version
+    is below that of the plan, so a deletion on the other server would win."""
+    site = make_site(("pdns", "bind"))
+    site.daemon.stop()
+    site.edit("bind", "add p 60 A 192.0.2.1")
+    with site.at_prompt("pdns"):
+        site.edit("pdns", "add p 60 A 192.0.2.1",
+                  f"add {site.stamp_owner('p')} 1 CNAME "
+                  f"{version(60)}-1.invalid.")
+    for name in site.servers:
+        assert f"p.{site.zone} 60 A 192.0.2.1" in site.data(name)
 
 
 def test_no_update_is_lost_under_load(make_site):

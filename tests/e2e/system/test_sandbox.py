@@ -294,6 +294,28 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
             assert copies or form == "base64", f"{name} not found"
 
 
+@has_sandbox
+@needs.ptrace
+def test_reload_erases_the_secrets_of_removed_keys(start, targets, tmp_path):
+    """New workers are forked while the parent still has the old keys."""
+    secrets, servers = Secrets(tmp_path), targets("one")
+    daemon = start(servers, secrets.keys(), control_socket=True)
+
+    def secrets_of(pid):
+        return {name for area in writable_memory(pid)
+                for name, _, piece in secrets.pieces() if piece in area}
+    old_workers = daemon.workers()
+    assert all(map(secrets_of, old_workers))
+    daemon.rewrite(servers, control_socket=True)
+    daemon.ctl("reload")
+    wait_for(lambda: not any(map(is_running, old_workers)),
+             "old workers remain")
+    assert_responds(daemon.udp)
+    for pid in daemon.workers():
+        assert secrets_of(pid) == set()
+    wait_for(lambda: not secrets_of(daemon.pid), "the parent keeps a secret")
+
+
 @pytest.mark.bsd_sandbox
 @pytest.mark.skipif("Capsicum" not in FEATURES, reason=NOT_IN_BUILD)
 @pytest.mark.parametrize("user", ["", "nobody"])
