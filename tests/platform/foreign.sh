@@ -89,5 +89,5 @@ printf '#!/bin/sh\nexec %s %s "$@"\n' "$run" "$build/ddns-mux" >run-ddns-mux
 chmod +x run-ddns-mux
 cd ../tests/e2e
 DDNS_MUX=$build/run-ddns-mux PYTHONDONTWRITEBYTECODE=1 exec /usr/bin/python3 \
-    -I -B -m pytest -q frontend/test_client_udp.py target/test_target_udp.py \
-    target/test_target_tcp.py frontend/test_client_tcp.py
+    -I -B -m pytest -q frontend/test_client_udp.py frontend/test_client_tcp.py \
+    targets/test_target_udp.py targets/test_target_tcp.py
