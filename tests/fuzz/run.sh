@@ -60,7 +60,7 @@ configure_once()
 	mkdir -p "$build"
 	[ -f "$build/Makefile" ] ||
 	    (cd "$build" && "$top/configure" -q --disable-hardening CC="$cc" \
-		CFLAGS="$library_flags")
+		--disable-sandbox CFLAGS="$library_flags")
 }
 
 # Adds the corpus from the source tree to the seeds, since AFL++ and a merge

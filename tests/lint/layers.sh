@@ -119,7 +119,8 @@ pure='(lib/dns|lib/request|sync/rules)/.*|sync/io/batch'
 pure="$pure|lib/counters/(counters|histogram|problem)"
 pure="$pure|lib/target/(aggregate|forward|group|group_limit|pending)"
 pure="$pure|lib/target/(probe|signing|window|xfr_in)"
-pure="$pure|worker/frontend/(rate_limit|replay|verify)|worker/proxy/xfr_out"
+pure="$pure|worker/frontend/(rate_limit|replay|report|verify)"
+pure="$pure|worker/proxy/xfr_out"
 pure="$pure|worker/update/(fanout|order)|worker/pass/(floor_cache|schedule)"
 found=$(printf '%s\n' "$symbols" | sort | awk -v pure="^($pure)\$" '
     $3 !~ pure { next }

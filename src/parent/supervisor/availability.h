@@ -50,8 +50,8 @@ void availability_list_blocked(const struct generation *generation,
 /*
  * Reports the working zones of each key that has had a recent error to the
  * worker that reads UDP (worker/frontend/silence.h). Call it after the workers'
- * frames, which come every second. Reports are sent at most twice a second, and
- * are dropped if the pipe is full. now_us is from mono_us().
+ * counters, which come every second. The zones are sent at most twice a second,
+ * and are dropped if the pipe is full. now_us is from mono_us().
  */
 void availability_report(struct generation *generation, uint64_t now_us);
 /* Returns whether some zone is blocked, and no key can update any zone. */

@@ -13,7 +13,7 @@
  * busy host. */
 #define STOP_TIMEOUT_US 8000000
 #define START_TIMEOUT_US 10000000
-/* Workers send a frame each second. */
+/* Workers send a report each second. */
 #define WATCHDOG_US 10000000
 /* A tick this late means that the parent or the host was suspended. */
 #define SUSPENDED_US 2000000
@@ -425,7 +425,7 @@ tick_worker(struct generation *generation, struct child *child, uint64_t now)
 		child_schedule_restart(child);
 	if (child->pid == 0)
 		return child->restart_us;
-	/* Read pending frames first, in case the parent itself was delayed. */
+	/* Read pending reports first, in case the parent itself was delayed. */
 	if (now >= child->last_seen_us + WATCHDOG_US)
 		child_read(child);
 	if (now >= child->last_seen_us + WATCHDOG_US) {

@@ -303,7 +303,7 @@ test_extreme_input_is_escaped(void **state)
 	memset(sum->targets, 0xff, CONF_TARGETS_MAX * sizeof(*sum->targets));
 	memset(&sum->worker, 0xff, sizeof(sum->worker));
 	memset(sum->keys, 0xff, 2 * sizeof(*sum->keys));
-	/* totals_store_frame() rejects invalid causes. */
+	/* report_is_valid() rejects invalid causes. */
 	sum->keys[0].error.cause = sum->keys[1].error.cause = STAT_COUNT - 1;
 	for (f = 0; f < 2; f++) {
 		char *text =
