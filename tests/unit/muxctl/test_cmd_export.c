@@ -111,7 +111,7 @@ test_output_matches_expected_files(void **state)
 		    run_export(row->program, row->subject, row->zone, text), 0);
 		if (strcmp(row->program, "powerdns") == 0)
 			remove_functions(text);
-		expected_check(row->file, text);
+		expected_check("muxctl", row->file, text);
 	}
 }
 

@@ -23,7 +23,7 @@ test_conf_matches_expected_file(void **state)
 	build_name("2.0.192.in-addr.arpa", &names[1]);
 	sbuf_init(&out, text, sizeof(text));
 	init_format_conf(&out, &zones, &client, targets, NELEM(targets));
-	expected_check("init", text);
+	expected_check("muxctl", "init", text);
 }
 
 int

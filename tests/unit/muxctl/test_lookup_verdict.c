@@ -194,7 +194,7 @@ test_verdict_follows_the_evidence(void **state)
 		check_row_int(row->name, judge(row, &out), row->verdict);
 		sbuf_add(&out, "\n");
 	}
-	expected_check("lookup", text);
+	expected_check("muxctl", "lookup", text);
 }
 
 int

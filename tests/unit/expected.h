@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* Compares the output of ddns-muxctl with the files in expected/. */
-#ifndef UNIT_MUXCTL_EXPECTED_H
-#define UNIT_MUXCTL_EXPECTED_H
+/* Compares output with the files in the directory expected/ beside a test. */
+#ifndef UNIT_EXPECTED_H
+#define UNIT_EXPECTED_H
 
 #include "hex.h"
 
@@ -18,14 +18,15 @@ expected_read(FILE *stream, char text[EXPECTED_SIZE])
 	fclose(stream);
 }
 
-/* Fails the test, and prints text, unless the named file contains just that. */
+/* Fails the test, and prints text, unless it equals the contents of
+ * tests/unit/DIRECTORY/expected/NAME. */
 static inline void
-expected_check(const char *name, const char *text)
+expected_check(const char *directory, const char *name, const char *text)
 {
 	char path[PATH_MAX], expected[EXPECTED_SIZE];
 
-	snprintf(
-	    path, sizeof(path), "%s/unit/muxctl/expected/%s", TEST_DIR, name);
+	snprintf(path, sizeof(path), "%s/unit/%s/expected/%s", TEST_DIR,
+	    directory, name);
 	expected_read(fopen(path, "r"), expected);
 	if (strcmp(text, expected) != 0) {
 		fputs(text, stderr);
