@@ -1,20 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-#include <setjmp.h>
-#include <stdarg.h>
-#include <stddef.h>
-#include <stdint.h>
-#include <stdio.h>
-#include <string.h>
-#include <time.h>
-
-#include <cmocka.h>
-
+/* Tests how addresses and prefixes are parsed, printed and compared. */
 #include "lib/base/addr.h"
-#include "lib/base/base64.h"
-#include "lib/base/log.h"
-#include "lib/base/sbuf.h"
 
-#define COUNT(rows) (sizeof(rows) / sizeof((rows)[0]))
+#include "hex.h"
 
 static void
 parses_and_formats_addresses(void **state)
@@ -71,7 +59,7 @@ parses_and_formats_addresses(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		if (addr_parse(rows[i].in, rows[i].port, &a) !=
 		    (rows[i].text != NULL))
 			fail_msg("\"%s\"", rows[i].in);
@@ -124,7 +112,7 @@ compares_addresses(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		assert_true(addr_parse(rows[i].a, 0, &a));
 		assert_true(addr_parse(rows[i].b, 0, &b));
 		if (addr_same_host(&a, &b) != rows[i].is_same_host ||
@@ -150,7 +138,7 @@ detects_wildcard_addresses(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		assert_true(addr_parse(rows[i].text, 0, &a));
 		assert_int_equal(addr_is_wildcard(&a), rows[i].expected);
 	}
@@ -175,7 +163,7 @@ unmaps_ipv4_mapped_addresses(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		assert_true(addr_parse(rows[i].in, 0, &a));
 		/* C libraries differ in how they write ::192.0.2.1. */
 		assert_true(addr_parse(rows[i].out, 0, &out));
@@ -217,7 +205,7 @@ parses_and_formats_prefixes(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		if (prefix_parse(rows[i].in, &p) != (rows[i].text != NULL))
 			fail_msg("\"%s\"", rows[i].in);
 		if (rows[i].text != NULL)
@@ -255,7 +243,7 @@ matches_prefixes(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
+	for (i = 0; i < NELEM(rows); i++) {
 		assert_true(prefix_parse(rows[i].prefix, &p));
 		assert_true(addr_parse(rows[i].addr, 0, &a));
 		if (prefix_contains(&p, &a) != rows[i].expected)
@@ -263,162 +251,10 @@ matches_prefixes(void **state)
 	}
 }
 
-static void
-base64_is_strict_and_round_trips(void **state)
-{
-	/* RFC 4648 10 and edge cases; out is NULL for invalid input. */
-	static const struct {
-		const char *in, *out;
-		size_t len;
-	} rows[] = {
-	    {"", "", 0},
-	    {"Zg==", "f", 1},
-	    {"Zm8=", "fo", 2},
-	    {"Zm9v", "foo", 3},
-	    {"Zm9vYg==", "foob", 4},
-	    {"Zm9vYmE=", "fooba", 5},
-	    {"Zm9vYmFy", "foobar", 6},
-	    {"+/+/", "\xfb\xff\xbf", 3},
-	    {"AAAA", "\0\0\0", 3},
-	    {"Zg", NULL, 0},
-	    {"Zg=", NULL, 0},
-	    {"Zm8", NULL, 0},
-	    {"Zg===", NULL, 0},
-	    {"Zm9v=", NULL, 0},
-	    {"Zm9v====", NULL, 0},
-	    {"Z===", NULL, 0},
-	    {"====", NULL, 0},
-	    {"=", NULL, 0},
-	    {"Z=g=", NULL, 0},
-	    {"=Zg=", NULL, 0},
-	    {"Zg==Zg==", NULL, 0},
-	    {"Zh==", NULL, 0},
-	    {"Zm9=", NULL, 0},
-	    {"Zm 9", NULL, 0},
-	    {" Zm9v", NULL, 0},
-	    {"Zm9v\n", NULL, 0},
-	    {"Zm9\n", NULL, 0},
-	    {"-_-_", NULL, 0},
-	    {"Zm9!", NULL, 0},
-	    {"Zm9\xc3", NULL, 0},
-	};
-	uint8_t out[16];
-	char text[BASE64_TEXT_MAX(6)];
-	size_t i, len;
-
-	(void)state;
-	for (i = 0; i < COUNT(rows); i++) {
-		if (base64_decode(rows[i].in, strlen(rows[i].in), out,
-			sizeof(out), &len) != (rows[i].out != NULL))
-			fail_msg("\"%s\"", rows[i].in);
-		if (rows[i].out == NULL)
-			continue;
-		assert_int_equal(len, rows[i].len);
-		assert_memory_equal(out, rows[i].out, len);
-		base64_encode(out, len, text);
-		assert_string_equal(text, rows[i].in);
-	}
-}
-
-static void
-base64_respects_capacity(void **state)
-{
-	static const char *const texts[] = {"Zm9v", "Zm9vYg==", "Zm9vYmE="};
-	uint8_t out[8];
-	size_t i, cap, len, need;
-
-	(void)state;
-	for (i = 0; i < COUNT(texts); i++) {
-		need = 3 + i;
-		for (cap = 0; cap < sizeof(out); cap++) {
-			memset(out, 0xee, sizeof(out));
-			assert_int_equal(base64_decode(texts[i],
-					     strlen(texts[i]), out, cap, &len),
-			    cap >= need);
-			if (cap < sizeof(out))
-				assert_int_equal(out[cap], 0xee);
-		}
-	}
-	assert_false(base64_decode("Zm\0v", 4, out, sizeof(out), &len));
-}
-
-static void
-sbuf_appends_until_full(void **state)
-{
-	char buf[8];
-	struct sbuf s;
-
-	(void)state;
-	memset(buf, 'x', sizeof(buf));
-	sbuf_init(&s, buf, 7);
-	assert_string_equal(s.text, "");
-	sbuf_add(&s, "abc");
-	sbuf_addf(&s, "%d%s", 12, "");
-	assert_string_equal(buf, "abc12");
-	assert_int_equal(s.len, 5);
-	sbuf_add(&s, "6");
-	assert_false(s.truncated);
-	assert_string_equal(buf, "abc126");
-	sbuf_add(&s, "");
-	assert_false(s.truncated);
-	sbuf_add(&s, "7");
-	assert_true(s.truncated);
-	sbuf_add(&s, "");
-	assert_true(s.truncated);
-	assert_string_equal(buf, "abc126");
-	assert_int_equal(s.len, 6);
-	assert_int_equal(buf[7], 'x');
-}
-
-static void
-sbuf_truncates(void **state)
-{
-	char buf[4];
-	struct sbuf s;
-
-	(void)state;
-	sbuf_init(&s, buf, sizeof(buf));
-	sbuf_add(&s, "%s%n");
-	assert_true(s.truncated);
-	assert_string_equal(buf, "%s%");
-	sbuf_init(&s, buf, 1);
-	sbuf_add(&s, "a");
-	assert_true(s.truncated);
-	assert_string_equal(buf, "");
-}
-
-static void
-log_rate_counts_suppressed_lines(void **state)
-{
-	struct log_rate rate = {0};
-	unsigned suppressed = 99;
-
-	(void)state;
-	assert_true(log_rate_allow(&rate, 5, &suppressed));
-	assert_int_equal(suppressed, 0);
-	assert_false(log_rate_allow(&rate, 5, &suppressed));
-	assert_false(log_rate_allow(&rate, 10000004, &suppressed));
-	assert_true(log_rate_allow(&rate, 10000005, &suppressed));
-	assert_int_equal(suppressed, 2);
-	assert_false(log_rate_allow(&rate, 10000006, &suppressed));
-	assert_true(log_rate_allow(&rate, 90000000, &suppressed));
-	assert_int_equal(suppressed, 1);
-	assert_true(log_rate_allow(&rate, 190000000, &suppressed));
-	assert_int_equal(suppressed, 0);
-}
-
-/* TSIG's Time Signed has 48 bits. */
-static void
-time_t_has_64_bits(void **state)
-{
-	(void)state;
-	assert_true(sizeof(time_t) >= sizeof(int64_t));
-}
-
 int
 main(void)
 {
-	const struct CMUnitTest tests[] = {
+	static const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(parses_and_formats_addresses),
 	    cmocka_unit_test(failed_address_writes_nothing),
 	    cmocka_unit_test(formats_unknown_family),
@@ -427,13 +263,7 @@ main(void)
 	    cmocka_unit_test(unmaps_ipv4_mapped_addresses),
 	    cmocka_unit_test(parses_and_formats_prefixes),
 	    cmocka_unit_test(matches_prefixes),
-	    cmocka_unit_test(base64_is_strict_and_round_trips),
-	    cmocka_unit_test(base64_respects_capacity),
-	    cmocka_unit_test(sbuf_appends_until_full),
-	    cmocka_unit_test(sbuf_truncates),
-	    cmocka_unit_test(log_rate_counts_suppressed_lines),
-	    cmocka_unit_test(time_t_has_64_bits),
 	};
 
-	return cmocka_run_group_tests_name("base", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("addr", tests, NULL, NULL);
 }
