@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests the channels between the parent and its workers, within one process. */
+/* Tests how the parent reads a worker's log and reports, within one process. */
 #include <errno.h>
 #include <unistd.h>
 
@@ -8,64 +8,6 @@
 #include "hex.h"
 #include "lib/net/sock.h"
 #include "parent/supervisor/child.h"
-#include "worker/worker_msg.h"
-
-static void
-test_messages_are_written_atomically(void **state)
-{
-	struct worker_msg sent = {.type = WORKER_MSG_SETTINGS}, got;
-	int fds[2];
-	unsigned n = 0, i;
-
-	(void)state;
-	sent.live_settings = (struct live_settings){
-	    .disabled = 0x80000001, .level = LEVEL_DEBUG, .may_serve = true};
-	assert_int_equal(sock_pipe(fds), 0);
-	assert_int_equal(worker_msg_read(fds[0], &got), 0);
-	while (worker_msg_write(fds[1], &sent))
-		n++;
-	assert_true(n > 1); /* the pipe is full, with no partial message */
-	for (i = 0; i < n; i++) {
-		assert_int_equal(worker_msg_read(fds[0], &got), 1);
-		assert_int_equal(got.live_settings.disabled, 0x80000001);
-		assert_true(got.live_settings.may_serve);
-	}
-	assert_int_equal(worker_msg_read(fds[0], &got), 0);
-	close(fds[1]);
-	assert_int_equal(worker_msg_read(fds[0], &got), -1);
-	close(fds[0]);
-}
-
-/* A worker's log packet is either rejected or made printable. */
-static void
-test_log_packets_are_sanitised(void **state)
-{
-	struct log_packet p;
-	size_t head = offsetof(struct log_packet, text), i;
-	char text[LOG_LINE_MAX];
-
-	(void)state;
-	memset(&p, 'x', sizeof(p));
-	for (i = 0; i < 256; i++) {
-		p.kind = (uint8_t)i;
-		assert_int_equal(log_packet_text(&p, head + 5, text),
-		    i <= LEVEL_DEBUG || i == LOG_RECORD || i == LOG_DROPPED);
-	}
-	p.kind = LEVEL_INFO;
-	assert_false(log_packet_text(&p, 0, text));
-	assert_false(log_packet_text(&p, head, text));
-	assert_true(log_packet_text(&p, head + 1, text));
-	assert_string_equal(text, "x");
-	assert_true(log_packet_text(&p, sizeof(p) - 1, text));
-	assert_int_equal(strlen(text), LOG_LINE_MAX - 1);
-	assert_false(
-	    log_packet_text(&p, sizeof(p), text)); /* no space for NUL */
-	for (i = 0; i < 256; i++) {
-		p.text[0] = (char)i;
-		assert_true(log_packet_text(&p, head + 1, text));
-		assert_int_equal(text[0], i >= 0x20 && i < 0x7f ? (int)i : '?');
-	}
-}
 
 static void
 send_lines(int fd, unsigned kind, size_t n)
@@ -174,43 +116,6 @@ test_worker_log_is_limited_in_bytes(void **state)
 	assert_int_equal(log_dropped(), 3 + 5);
 }
 
-/* Every line is either delivered, in order, or counted and reported. The queue
- * is refilled while it drains, so that it wraps around. */
-static void
-test_log_queue_accounts_for_every_line(void **state)
-{
-	unsigned long sent = 0, received = 0, reported = 0, last = 0, number;
-	char text[LOG_LINE_MAX], *end;
-	struct log_packet p;
-	int fds[2];
-	ssize_t n;
-
-	(void)state;
-	assert_int_equal(sock_packet_pair(fds), 0);
-	log_to_channel(fds[1]);
-	while (log_dropped() < 10)
-		log_error("%0900lu", ++sent);
-	assert_true(sent > 4000);
-	do {
-		while ((n = recv(fds[0], &p, sizeof(p), 0)) > 0) {
-			assert_true(log_packet_text(&p, (size_t)n, text));
-			number = strtoul(text, &end, 10);
-			if (p.kind == LOG_DROPPED) {
-				reported += number;
-				continue;
-			}
-			assert_int_equal(end - text, 900);
-			assert_true(number > last);
-			last = number;
-			if (++received < 10000)
-				log_error("%0900lu", ++sent);
-		}
-	} while (log_flush() != UINT64_MAX ||
-		 recv(fds[0], &p, sizeof(p), MSG_PEEK) > 0);
-	assert_int_equal(reported, log_dropped());
-	assert_int_equal(received + reported, sent);
-}
-
 /* A compromised worker cannot stall the parent with endless reports. A file
  * stands in for a pipe that never becomes empty. */
 static void
@@ -263,14 +168,11 @@ int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_messages_are_written_atomically),
-	    cmocka_unit_test(test_log_packets_are_sanitised),
 	    cmocka_unit_test(test_worker_log_is_rate_limited),
 	    cmocka_unit_test(test_worker_log_is_limited_in_bytes),
-	    cmocka_unit_test(test_log_queue_accounts_for_every_line),
 	    cmocka_unit_test(test_report_flood_does_not_stall_parent),
 	    cmocka_unit_test(test_end_of_reports_is_detected),
 	};
 
-	return cmocka_run_group_tests_name("parent", tests, NULL, NULL);
+	return cmocka_run_group_tests_name("child", tests, NULL, NULL);
 }
