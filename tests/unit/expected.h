@@ -3,7 +3,7 @@
 #ifndef UNIT_EXPECTED_H
 #define UNIT_EXPECTED_H
 
-#include "hex.h"
+#include "check.h"
 
 #define EXPECTED_SIZE 32768 /* bytes of a text, including the NUL */
 

@@ -5,7 +5,7 @@
 
 #include "lib/conf/conf.h"
 #include "lib/dns/dns.h"
-#include "hex.h"
+#include "check.h"
 #include "lib/request/request.h"
 #include "signer.h"
 

@@ -5,7 +5,7 @@
  */
 #include "parent/control.h"
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 
 #include <sys/stat.h>
 #include <sys/syscall.h>

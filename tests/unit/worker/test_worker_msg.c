@@ -4,7 +4,7 @@
 
 #include <unistd.h>
 
-#include "hex.h"
+#include "check.h"
 #include "lib/net/sock.h"
 
 static void

@@ -2,7 +2,7 @@
 /* Tests how addresses and prefixes are parsed, printed and compared. */
 #include "lib/base/addr.h"
 
-#include "hex.h"
+#include "check.h"
 
 static void
 parses_and_formats_addresses(void **state)

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests the formatting of durations. */
 #include "lib/base/age.h"
-#include "hex.h"
+#include "check.h"
 
 static void
 test_largest_unit_is_used(void **state)

@@ -2,7 +2,7 @@
 /* Tests the Base64 encoder and decoder. */
 #include "lib/base/base64.h"
 
-#include "hex.h"
+#include "check.h"
 
 static void
 base64_is_strict_and_round_trips(void **state)

@@ -2,7 +2,7 @@
 /* Tests the log's rate limit, its packets and its queue. */
 #include "lib/base/log.h"
 
-#include "hex.h"
+#include "check.h"
 #include "lib/net/sock.h"
 
 static void

@@ -4,7 +4,7 @@
 
 #include <time.h>
 
-#include "hex.h"
+#include "check.h"
 
 /* TSIG's Time Signed has 48 bits. */
 static void

@@ -2,7 +2,7 @@
 /* Tests the string buffer of fixed size. */
 #include "lib/base/sbuf.h"
 
-#include "hex.h"
+#include "check.h"
 
 static void
 sbuf_appends_until_full(void **state)

@@ -2,7 +2,7 @@
 /* Building messages, and finding the answer in a response. */
 #include "lib/dns/builder.h"
 
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 #define HEAD "0000 2800 0001 0000 0001 0000 017a00 0006 0001" /* zone z. */

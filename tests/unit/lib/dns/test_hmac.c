@@ -3,7 +3,7 @@
  * Tests lib/dns/hmac: the vectors of RFC 2202 and RFC 4231, the algorithms of
  * RFC 8945 6, context reuse and MAC comparison.
  */
-#include "hex.h"
+#include "check.h"
 
 #include <openssl/evp.h>
 #include <openssl/opensslv.h>

@@ -3,7 +3,7 @@
  * Tests lib/dns/msg: message structure (RFC 1035 4.1, RFC 6891 6.1). The parser
  * only locates TSIG records, so their MACs are dummies.
  */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/dns/dns.h"
 #include "lib/dns/msg.h"

@@ -3,7 +3,7 @@
  * Tests lib/dns/name: wire format and compression (RFC 1035 3.1, 4.1.4),
  * presentation format, and comparison.
  */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/dns/name.h"
 

@@ -3,7 +3,7 @@
  * Tests the presentation format (lib/dns/text) and the canonical form
  * (lib/dns/rdata) of RDATA.
  */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/dns/dns.h"
 #include "lib/dns/rdata.h"

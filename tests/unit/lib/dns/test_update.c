@@ -3,7 +3,7 @@
  * Tests lib/dns/update and lib/dns/rdata against RFC 2136 3.2 and 3.4.1, and
  * with the messages of kea-dhcp-ddns.
  */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/dns/rdata.h"
 #include "lib/dns/update.h"

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests lib/dns/wire: bounds checks and sticky errors of readers and writers.
  */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/dns/wire.h"
 

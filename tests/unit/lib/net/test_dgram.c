@@ -8,7 +8,7 @@
 #include <poll.h>
 #include <unistd.h>
 
-#include "hex.h"
+#include "check.h"
 #include "lib/net/sock.h"
 
 /* By default, the BSDs send no UDP datagram that is much longer, in bytes. */

@@ -8,7 +8,7 @@
 #include <sched.h>
 #include <unistd.h>
 
-#include "hex.h"
+#include "check.h"
 
 #define ITEMS 200000u
 #define ROUND_TRIPS 10000u

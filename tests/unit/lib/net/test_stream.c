@@ -10,7 +10,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "hex.h"
+#include "check.h"
 
 static const size_t lengths[] = {5, 0, 1, 300, 12, 255, 256, 0, 2};
 

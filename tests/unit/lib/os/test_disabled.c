@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 
 /* What is at the path of the list. */
 enum list_kind { NO_STATE_DIR, NO_FILE, DIRECTORY, REGULAR_FILE };

@@ -6,7 +6,7 @@
 #include <signal.h>
 #include <unistd.h>
 
-#include "hex.h"
+#include "check.h"
 #include "lib/os/signals.h"
 #include "lib/target/target_internal.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests the format of the audit log. */
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 
 #include "lib/base/log.h"
 #include "lib/request/audit.h"

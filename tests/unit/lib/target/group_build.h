@@ -9,7 +9,7 @@
 #ifndef UNIT_GROUP_BUILD_H
 #define UNIT_GROUP_BUILD_H
 
-#include "hex.h"
+#include "check.h"
 #include "lib/target/group.h"
 #include "sync_build.h"
 

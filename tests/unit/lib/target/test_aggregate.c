@@ -4,7 +4,7 @@
  */
 #include "lib/target/aggregate.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define ALL_KINDS 0x3f
 #define WITH_PREREQUISITES (ALL_KINDS & ~(1u << KIND_PLAIN))

@@ -2,7 +2,7 @@
 /* The sizes that groups settle on, with simulated servers. */
 #include "lib/target/group_limit.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define MS UINT64_C(1000)
 #define TIMEOUT_US (5000 * MS)

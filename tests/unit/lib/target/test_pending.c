@@ -5,7 +5,7 @@
  */
 #include "lib/target/pending.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define MAX 24
 #define NBUCKETS 8

@@ -2,7 +2,7 @@
 /* The comparison of DNSSEC keys among targets A, B and C. */
 #include "lib/target/signing.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define TARGETS 3
 #define TIMES "02 00000e10 00000002 00000001"

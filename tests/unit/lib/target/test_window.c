@@ -5,7 +5,7 @@
  */
 #include "lib/target/window.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define TICK_US 1000
 #define SECONDS 60

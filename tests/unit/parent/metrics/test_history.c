@@ -3,7 +3,7 @@
  * Tests the history. Each point keeps the worst state of its interval.
  */
 #include "parent/metrics/history.h"
-#include "hex.h"
+#include "check.h"
 
 #define INTERVAL_S (3600 / HISTORY_POINTS)
 #define LAST (HISTORY_POINTS - 1)

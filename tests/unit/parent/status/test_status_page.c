@@ -6,7 +6,7 @@
 #include "lib/base/mono.h"
 #include "parent/status/status_page.h"
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 
 #define HOSTILE "<script>alert('x')</script>&amp;\\\"<b>.example.org"
 

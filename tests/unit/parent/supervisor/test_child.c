@@ -5,7 +5,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
-#include "hex.h"
+#include "check.h"
 #include "lib/net/sock.h"
 #include "parent/supervisor/child.h"
 

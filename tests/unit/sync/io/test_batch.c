@@ -2,7 +2,7 @@
 /* The batch sizes that a repair settles on, with simulated servers. */
 #include "sync/io/batch.h"
 
-#include "hex.h"
+#include "check.h"
 
 /* The server is fast for one phase, and has the costs of its row for two. The
  * sizes of the last phase are checked. */

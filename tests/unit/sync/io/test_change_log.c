@@ -7,7 +7,7 @@
 #include "sync/io/change_log.c"
 
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 static struct {

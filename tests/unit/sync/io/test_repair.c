@@ -8,7 +8,7 @@
 
 #include "lib/base/sbuf.h"
 #include "fake_clock.h"
-#include "hex.h"
+#include "check.h"
 #include "session_script.h"
 #include "sync_build.h"
 

@@ -7,7 +7,7 @@
 #include "conf_build.h"
 #include "fail_call.h"
 #include "fake_clock.h"
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 #define conf_tsig_hmac(...) (!call_fails() && conf_tsig_hmac(__VA_ARGS__))

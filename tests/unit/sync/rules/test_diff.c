@@ -3,7 +3,7 @@
 #include "sync/rules/diff.h"
 
 #include "fail_call.h"
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 #define metadata_hash(...) (!call_fails() && metadata_hash(__VA_ARGS__))

@@ -3,7 +3,7 @@
 #include "sync/rules/metadata.h"
 
 #include "sync/rules/unmark.h"
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 #define HASH "0ltvjqeglf5lg65tfn400pto" /* of sync_host, by hashlib */

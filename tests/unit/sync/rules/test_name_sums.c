@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /* Tests lib/base/siphash and sync/rules/name_sums, the per-name checksums of a
  * zone. */
-#include "hex.h"
+#include "check.h"
 
 #include "lib/base/siphash.h"
 #include "sync/rules/name_sums.h"

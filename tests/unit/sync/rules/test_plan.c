@@ -2,7 +2,7 @@
 /* The decisions of a pass. test_edit.c has those about edits by hand. */
 #include "sync/rules/plan.h"
 
-#include "hex.h"
+#include "check.h"
 #include "plan_build.h"
 
 /* A letter per copy: c is current, j joining, x unrelated, and - unread. */

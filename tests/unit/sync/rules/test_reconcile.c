@@ -4,7 +4,7 @@
 
 #include <stdio.h>
 
-#include "hex.h"
+#include "check.h"
 #include "plan_build.h"
 
 #define SOURCE 1

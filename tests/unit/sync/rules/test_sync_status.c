@@ -3,7 +3,7 @@
 #include "sync/rules/sync_status.h"
 
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 static void

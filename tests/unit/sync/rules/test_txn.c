@@ -2,7 +2,7 @@
 /* A client's update of a synced zone: holders, versions and guards. */
 #include "sync/rules/txn.h"
 
-#include "hex.h"
+#include "check.h"
 #include "sync/rules/stamp_cache.h"
 #include "sync_build.h"
 

@@ -2,7 +2,7 @@
 /* The arithmetic of versions, stamps and markers. */
 #include "sync/rules/marker.h"
 
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 
 #define KEEP(n) (VERSION_OF_MS(SYNC_KEEP_MS) * (n))

@@ -2,7 +2,7 @@
 /* Tests the per-source rate limit. */
 #include "worker/frontend/rate_limit.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define SECOND_US 1000000
 #define START_US 5000000000

@@ -14,7 +14,7 @@
 #include <string.h>
 
 #include "lib/base/siphash.h"
-#include "hex.h"
+#include "check.h"
 #include "worker/frontend/replay.h"
 
 #define NOW 1700000000u

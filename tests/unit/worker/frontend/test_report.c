@@ -2,7 +2,7 @@
 /* Tests which reports the parent accepts from a compromised worker. */
 #include "worker/frontend/report.h"
 
-#include "hex.h"
+#include "check.h"
 #include "parent/supervisor/child.h"
 #include "stats_build.h"
 

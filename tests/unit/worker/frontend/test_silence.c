@@ -2,7 +2,7 @@
 /* Tests when the failed updates of a zone get SERVFAIL instead of silence. */
 #include "worker/frontend/silence.h"
 
-#include "hex.h"
+#include "check.h"
 
 #define SECOND_US UINT64_C(1000000)
 #define EXPIRY_US (11 * SECOND_US)

@@ -13,7 +13,7 @@
 #include "lib/net/sock.h"
 #include "conf_build.h"
 #include "fake_clock.h"
-#include "hex.h"
+#include "check.h"
 #include "sync/io/session_script.h"
 #include "sync_build.h"
 #include "worker/pass/sync.h"

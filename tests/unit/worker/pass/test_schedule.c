@@ -3,7 +3,7 @@
 #include "worker/pass/schedule.h"
 
 #include "lib/base/mono.h"
-#include "hex.h"
+#include "check.h"
 
 #define SECOND UINT64_C(1000000)
 #define HOUR (3600 * SECOND)

@@ -2,7 +2,7 @@
 /* Tests how a transfer thread waits for its socket. */
 #include "worker/proxy/xfr_proxy.c"
 
-#include "hex.h"
+#include "check.h"
 
 #define WAIT_US 20000
 

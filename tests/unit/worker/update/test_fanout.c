@@ -3,7 +3,7 @@
 #include "worker/update/fanout.h"
 
 #include "conf_build.h"
-#include "hex.h"
+#include "check.h"
 
 #define SENT_US 1000
 #define NOW 0

@@ -2,7 +2,7 @@
 /* The queues of updates per name. */
 #include "worker/update/order.h"
 
-#include "hex.h"
+#include "check.h"
 #include "sync_build.h"
 #include "worker/update/updater.h"
 

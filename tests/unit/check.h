@@ -3,8 +3,8 @@
  * Assertions for unit tests that name the failing table row and show the
  * differing octets. Includes cmocka.
  */
-#ifndef UNIT_HEX_H
-#define UNIT_HEX_H
+#ifndef UNIT_CHECK_H
+#define UNIT_CHECK_H
 
 #include <limits.h>
 #include <setjmp.h>
