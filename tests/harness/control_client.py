@@ -1,9 +1,15 @@
 # SPDX-License-Identifier: ISC
-"""Raw connections to the control socket."""
+"""Helpers for tests of the control socket and its commands."""
 import contextlib
+import json
 import socket
+import subprocess
 
+import kea_updates
 from client import TIMEOUT_S
+from daemon_util import wait_for
+from mux import muxctl
+from servers import send_update
 
 REQUEST_SIZE = 512
 
@@ -26,3 +32,40 @@ def read_response(peer):
         while data := peer.recv(65536):
             found += data
     return found
+
+
+def ctl_json(daemon, *words, status=0):
+    """Parses all of standard output, and rejects duplicate members."""
+    def unique(pairs):
+        assert len(dict(pairs)) == len(pairs), pairs
+        return dict(pairs)
+    done = muxctl("-s", daemon.socket, "--json", *words, status=status)
+    return json.loads(done.stdout, object_pairs_hook=unique)
+
+
+def zones(daemon, status=None):
+    """The status of the forward zone, by target."""
+    found = json.loads(daemon.ctl("--json", status=status))["zones"]
+    return {z["target"]: z for z in found
+            if z["zone"].startswith(kea_updates.FORWARD)}
+
+
+def add(port, key, name):
+    assert send_update(port, key, [f"add {name} 60 A 192.0.2.1"],
+                       kea_updates.FORWARD) == "NOERROR"
+
+
+def refused_waits(daemon, stack, count, **user):
+    """Starts eight "wait" commands that cannot succeed. Returns the errors,
+    once count of the commands have been refused."""
+    daemon.ctl("disable", "one")
+    waits = []
+    for _ in range(8):
+        waits.append(stack.enter_context(subprocess.Popen(
+            daemon.ctl_command("wait", user=user.get("user")),
+            stdout=subprocess.DEVNULL, stderr=subprocess.PIPE, text=True,
+            **user)))
+        stack.callback(waits[-1].kill)
+    wait_for(lambda: sum(w.poll() is not None for w in waits) == count,
+             "connections not limited")
+    return {w.stderr.read() for w in waits if w.poll() is not None}

@@ -2,9 +2,9 @@
 """Zone contents and steps that the tests of several rules of sync share."""
 import json
 
-from servers import FORWARD
-from sync_rig import (DAY_S, HOUR_S, QUICK_START, STATIC, Daemon, claim, data,
-                      eventually, leases, release, stamps)
+from servers import FORWARD, KeaD2, dhcid, name_change, zone_file
+from sync_rig import (CLIENT_KEY, DAY_S, HOUR_S, QUICK_START, STATIC, Daemon,
+                      claim, data, eventually, leases, release, stamps)
 
 SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
 LONG_STRING = f' "{"x" * 255}"'
@@ -60,6 +60,12 @@ NO_CHANGE = {
     "absent-value": (["delete www A 192.0.2.99"], "NOERROR"),
     "present-value": (["add www 3600 A 192.0.2.80"], "NOERROR"),
 }
+
+NO_RIGHT = "by hand are not copied"
+
+LEASES = leases(50)
+
+KEA_REFUSED = r"with an RCODE: 5\b"  # in Kea's log
 
 
 def host_names(numbers):
@@ -120,3 +126,28 @@ def pass_days_until_stamps_are_purged(rig, daemon, clock):
 
 def wait_repaired(rig, server):
     eventually(lambda: data(server), data(rig.control))
+
+
+def load_zone(server, records):
+    path = server.dir / "deployed.zone"
+    path.write_text(zone_file(FORWARD) + records)
+    server.pdnsutil("load-zone", FORWARD, path)
+
+
+def assert_edits_are_replicated(rig, daemon, source):
+    rig.verify(daemon)
+    rig.edit(source, "add printer 60 A 192.0.2.9", "delete h0")
+    rig.verify(daemon)
+
+
+def register(rig, daemon, names):
+    """Kea asks for each name, for the client of that name. Returns its results
+    by name, and its log."""
+    kea = rig.stack.enter_context(
+        KeaD2(rig.directory / "kea", CLIENT_KEY, daemon.udp[1]))
+    for name in names:
+        kea.send({**name_change("add", name, f"{name}.{FORWARD}", "192.0.2.100",
+                                ttl=600), "dhcid": dhcid(name, FORWARD)})
+    eventually(lambda: len(kea.results()), len(names))
+    results = kea.results()
+    return {name: results[dhcid(name, FORWARD)][0] for name in names}, kea.log()

@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""Helpers for tests of ddns-mux as a client of a single target, with failures
-reported as SERVFAIL."""
+"""Helpers for tests of ddns-mux as a client of scripted targets."""
 import contextlib
 import itertools
 import re
@@ -10,7 +9,7 @@ import types
 import kea_updates
 import wire
 from daemon_util import wait_for
-from expect import SIGNED, check
+from expect import SIGNED, check, check_all
 from fake import FakeTarget
 from mux import ENDLESS_MS, NO_RATE_LIMIT, Mux
 from wire import ANY, NOERROR, SERVFAIL, address, golden, message, rr, sign
@@ -111,3 +110,29 @@ def count(daemon, pattern, label):
     """Returns the number of log lines that match DOWN or UP for a target."""
     return sum(bool(re.search(pattern.format(label), line))
                for line in daemon.log.lines)
+
+
+def no_timeout(targets):
+    return [target.config(timeout_ms=ENDLESS_MS) for target in targets]
+
+
+def numbered(number, *labels):
+    """An update of these names, recognisable by numbers()."""
+    return sign(message(ident=number, updates=[
+        address(f"{label}.{wire.ZONE}", number) for label in labels]))
+
+
+def numbers(requests):
+    return [r.msg.updates[0].rdata[-1] for r in requests]
+
+
+def expect_all(client, requests, want):
+    """Sends the requests at once. Each one gets this response."""
+    client.send_all(requests)
+    check_all(client, requests, want)
+
+
+def in_several_zones():
+    """Updates of enough zones that each of two workers owns some."""
+    return [sign(message(ident=i, zone=f"z{i}.test",
+                         updates=[address(f"h.z{i}.test")])) for i in range(8)]

@@ -1,28 +1,25 @@
 # SPDX-License-Identifier: ISC
-"""Supervision of workers by the parent, and notification of the service
-manager. See also test_processes.py and test_reload.py."""
-import contextlib
+"""Workers that crash or stall are replaced, and clients are still served."""
 import os
-import pathlib
-import re
 import signal
-import socket
-import subprocess
 import time
 
 import pytest
 
-import fake
 import mux
 import namespace
-import needs
-import wire
-from client import TIMEOUT_S
-from daemon_util import assert_responds, update, wait_for
-from mux import is_running, run
+from client import TIMEOUT_S, Tcp
+from daemon_util import assert_responds, suspended, update, wait_for
+from expect import SIGNED, check
+from fake import Gate, healthy
+from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS, is_running, run
+from wire import (ANY, NOERROR, SERVFAIL, YXDOMAIN, ZONE, address, golden, rr,
+                  sign)
 
 # Time limit for events that should be immediate.
 PROMPT_S = 2.0
+SOURCES = 16
+ZONES = [ZONE, "other.test"]  # of worker 0 and worker 1, if there are two
 
 
 def test_hung_worker_is_replaced(start, targets):
@@ -95,174 +92,177 @@ def test_repeated_starts_leak_nothing(targets, tmp_path):
     assert sorted(os.listdir(tmp_path)) == ["ddns-mux.conf"]
 
 
-def test_update_ids_are_unique_across_reloads(start, targets):
-    daemon = start(targets("one"), workers=1)
-    for _ in range(2):
+@pytest.mark.asan
+@pytest.mark.portable
+@pytest.mark.bsd_sandbox
+def test_killed_worker_is_replaced(start, targets):
+    daemon = start(targets("one"), workers=2, **NO_DEADLINE)
+    old = daemon.workers()
+    os.kill(old[0], signal.SIGKILL)
+    wait_for(lambda: len(set(daemon.workers()) - {old[0]}) == 2,
+             "no new worker")
+    daemon.wait_log("worker 0.* killed by signal 9")
+    assert_responds(daemon.udp)
+    assert_responds(daemon.tcp, Tcp)
+    assert old[1] in daemon.workers(), "healthy worker was restarted"
+
+
+@pytest.mark.asan
+@pytest.mark.portable
+def test_killed_worker_restarts_with_backoff(start, targets):
+    """The delay doubles with each restart."""
+    daemon = start(targets("one"), **NO_DEADLINE)
+    for delay in (100, 200, 400, 800):
+        worker, = wait_for(daemon.workers, "no worker")
         assert_responds(daemon.udp)
-        mark = daemon.mark()
-        daemon.process.send_signal(signal.SIGHUP)
-        daemon.wait_log("notice: ready", start=mark)
+        started = time.monotonic()
+        os.kill(worker, signal.SIGKILL)
+        wait_for(lambda: daemon.workers() not in ([], [worker]),
+                 "no new worker")
+        assert time.monotonic() - started > 0.9 * delay / 1000
+        daemon.wait_log(f"worker 0: restarting in {delay} ms")
 
-    def ids():
-        return re.findall(r"update id=(\S+)", "\n".join(daemon.log.lines))
-    wait_for(lambda: ids() == ["1.0.1", "2.0.1"], "unexpected update IDs")
 
-
-def test_log_lines_of_an_update_share_its_id(start, targets):
-    """A target's error line includes the ID of the update."""
-    one, = targets("one", default=fake.rcode(wire.REFUSED))
-    daemon = start([one], workers=1)
+@pytest.mark.asan
+@pytest.mark.portable
+def test_datagrams_wait_for_the_next_worker(start, targets):
+    """The parent keeps the sockets open, so queued datagrams survive."""
+    daemon = start(targets("one"), **NO_DEADLINE)
+    worker, = daemon.workers()
+    os.kill(worker, signal.SIGSTOP)
+    request = update()
     with daemon.udp_client() as client:
-        client.exchange(update())
-    line = daemon.wait_log(r"update id=(\S+) client=")
-    error = daemon.wait_log(r"target one .*RCODE REFUSED.*"
-                            r"\(update id=(\S+) zone=")
-    assert error[1] == line[1] == "1.0.1"
+        client.send(request)
+        os.kill(worker, signal.SIGKILL)
+        check(client.receive(), request, SIGNED())
 
 
-# Service manager notifications
+def update_of(zone, label):
+    """Has a prerequisite, so that any RCODE is valid."""
+    owner = f"{label}.{zone}"
+    return sign(golden(zone=zone, prereqs=[rr(owner, ANY, ANY, 0)],
+                       updates=[address(owner)]))
 
 
-class Manager:
-    """The service manager's end of NOTIFY_SOCKET."""
-
-    def __init__(self, path):
-        self.path = str(path)
-        self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
-        self.sock.bind(self.path.replace("@", "\0"))
-        self.sock.settimeout(TIMEOUT_S)
-
-    def next(self):
-        """Returns the next state notification."""
-        lines = self.sock.recv(4096).decode().split("\n")
-        return dict(line.split("=", 1) for line in lines)
-
-    def wait(self, variable, value="1"):
-        """Waits for variable=value; returns that notification and the earlier
-        ones."""
-        before = []
-        while (state := self.next()).get(variable) != value:
-            before.append(state)
-        return state, before
-
-
-@pytest.fixture(params=["path", "abstract"])
-def manager(request, tmp_path):
-    name = ("@ddns-mux-test-%d" % os.getpid() if request.param == "abstract"
-            else tmp_path / "notify")
-    created = Manager(name)
-    yield created
-    created.sock.close()
-
-
-def environment(manager, **more):
-    return dict(env=dict(os.environ, NOTIFY_SOCKET=manager.path, **more))
-
-
-def test_service_manager_is_notified(start, targets, manager):
-    daemon = start(targets("one"), workers=2, popen=environment(manager))
-    state = manager.next()
-    assert state["READY"] == "1"
-    assert state["STATUS"] == "serving, generation 1, 2 workers"
-    assert_responds(daemon.udp)
-    daemon.process.send_signal(signal.SIGHUP)
-    state = manager.next()
-    assert state["RELOADING"] == "1"
-    assert 0 <= time.monotonic() - int(
-        state["MONOTONIC_USEC"]) / 1e6 < TIMEOUT_S
-    state = manager.next()
-    assert state["READY"] == "1" and "generation 2" in state["STATUS"]
-    daemon.file.write_text("nonsense = 1;")
-    daemon.process.send_signal(signal.SIGHUP)
-    assert manager.next()["RELOADING"] == "1"
-    state = manager.next()
-    assert state["READY"] == "1" and "failed" in state["STATUS"]
-    daemon.stop()
-    assert manager.next() == {"STOPPING": "1"}
-
-
-def test_notify_ready_after_all_workers(start, targets, manager):
-    daemon = start(targets("one"), workers=4, popen=environment(manager))
-    manager.wait("READY")
-    assert len(daemon.workers()) == 4
-
-
-def test_watchdog_is_notified(start, targets, manager):
-    daemon = start(targets("one"), popen=environment(
-        manager, WATCHDOG_USEC="200000"))
-    for _ in range(5):
-        manager.wait("WATCHDOG")
-    os.kill(daemon.pid, signal.SIGSTOP)
-    try:
-        manager.sock.settimeout(1)
-        with pytest.raises(TimeoutError):
-            while True:
-                manager.next()
-    finally:
-        os.kill(daemon.pid, signal.SIGCONT)
-
-
-@needs.ptrace
-def test_workers_do_not_inherit_the_notify_socket(start, targets, manager):
-    daemon = start(targets("one"), popen=environment(manager))
-    for pid in daemon.workers():
-        local = {line.split()[6] for line in pathlib.Path(
-            f"/proc/{pid}/net/unix").read_text().splitlines()[1:]}
-        links = [os.readlink(e)
-                 for e in pathlib.Path(f"/proc/{pid}/fd").iterdir()]
-        # One socket for log lines, and one for updates from other workers.
-        assert len({link for link in links if link[8:-1] in local}) == 2
-
-
-def test_invalid_notify_socket_is_ignored(start, targets):
-    daemon = start(targets("one"), popen=dict(
-        env=dict(os.environ, NOTIFY_SOCKET="/nonexistent/notify")))
-    daemon.wait_log("cannot reach NOTIFY_SOCKET")
-    assert_responds(daemon.udp)
-
-
-# Log format
-
-
-def test_log_lines_have_timestamps(start, targets):
-    daemon = start(targets("one"))
-    assert re.match(r"\d{4}-\d\d-\d\dT", daemon.log.lines[0])
-
-
-def test_configuration_errors_wait_for_a_busy_journal(targets, tmp_path):
-    """The socket holds only a few lines, so the others are queued."""
-    unknown = {f"unknown{i}": 1 for i in range(15)}
-    file = mux.write_secret(tmp_path / "c",
-                            mux.config_text(targets("one"), **unknown))
-    journal, stream = socket.socketpair()
-    with journal, stream:
-        stream.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1)
-        st = os.fstat(stream.fileno())
-        process = subprocess.Popen(
-            [mux.BINARY, "-d", "-f", str(file)], stderr=stream,
-            env=dict(os.environ, JOURNAL_STREAM=f"{st.st_dev}:{st.st_ino}"))
-        stream.close()
-        journal.settimeout(TIMEOUT_S)
-        journal.recv(1, socket.MSG_PEEK)
-        with contextlib.suppress(subprocess.TimeoutExpired):
-            process.wait(0.05)  # a stall is assumed after a second
-        with journal.makefile() as lines:
-            text = lines.read()
-    assert process.wait(TIMEOUT_S) == 1
-    assert all(name in text for name in unknown), text
-
-
-def test_journal_lines_begin_with_the_priority(targets, tmp_path):
-    """JOURNAL_STREAM names the device and the inode of standard error."""
+@pytest.mark.parametrize("zone", ZONES)
+def test_datagrams_are_forwarded_in_order(start, targets, zone):
     one, = targets("one")
-    file = mux.write_secret(tmp_path / "c", mux.config_text([one]))
-    log = tmp_path / "log"
-    with open(log, "wb") as out:
-        st = os.fstat(out.fileno())
-        process = subprocess.Popen(
-            [mux.BINARY, "-d", "-f", str(file)], stderr=out,
-            env=dict(os.environ, JOURNAL_STREAM=f"{st.st_dev}:{st.st_ino}"))
-        wait_for(lambda: "ready" in log.read_text(), "not ready")
-        process.terminate()
-        assert process.wait(TIMEOUT_S) == 0
-    assert log.read_text().startswith("<5>parent: notice: ")
+    daemon = start([one], workers=2, **NO_DEADLINE)
+    labels = [f"n{n}" for n in range(100 * SOURCES)]
+    requests = [update_of(zone, label) for label in labels]
+    with daemon.udp_client() as client:
+        for first in range(0, len(requests), SOURCES):
+            client.send_all(requests[first:first + SOURCES])
+            assert all(client.receive() for _ in range(SOURCES))
+    numbers = [labels.index(r.owner) for r in one.received]
+    assert len(numbers) == len(labels)
+    assert sum(a > b for a, b in zip(numbers, numbers[1:])) == 0
+
+
+def send_updates(clients, label):
+    """Sends to both zones in turn. Returns [(client, request)]."""
+    sent = [(client, update_of(ZONES[n % 2], f"{label}{n}"))
+            for n, client in enumerate(clients)]
+    for client, request in sent:
+        client.send(request)
+    return sent
+
+
+def test_datagrams_wait_for_the_successor_of_worker_0(start, targets, stack):
+    daemon = start(targets("one"), workers=2, **NO_DEADLINE)
+    clients = [stack.enter_context(daemon.udp_client()) for _ in range(SOURCES)]
+    with suspended(daemon.workers()[0]):
+        sent = send_updates(clients, "queued")
+        os.kill(daemon.workers()[0], signal.SIGKILL)
+    for client, request in sent:
+        check(client.receive(), request, SIGNED())
+
+
+@pytest.mark.parametrize("number", [0, 1])
+def test_retry_succeeds_after_a_worker_is_killed(start, targets, stack,
+                                                 number):
+    """The updates of the killed worker's zone get no response until they are
+    retried. If it read the datagrams, that holds for all zones. No request ever
+    gets the result of another."""
+    gate = Gate()
+    one, = targets("one", default=gate)
+    daemon = start([one.config(timeout_ms=ENDLESS_MS)], workers=2,
+                   **NO_DEADLINE)
+    clients = [stack.enter_context(daemon.udp_client()) for _ in range(SOURCES)]
+    sent = send_updates(clients, "first")
+    gate.wait(SOURCES)
+    previous = {r.owner for r in gate.held}
+    killed = daemon.workers()[number]
+    os.kill(killed, signal.SIGKILL)
+    daemon.wait_log(rf"worker {number}, pid {killed}, was killed by signal 9")
+    daemon.wait_log(f"worker {number}: restarting in 100 ms")
+    retries = send_updates(clients, "retry")
+    one.wait(2 * SOURCES)
+    gate.open(lambda r: r.reply(NOERROR if r.owner in previous else YXDOMAIN))
+    responded = 0
+    for (client, request), (_, first) in zip(retries, sent):
+        response = client.receive()
+        if response[:2] == first[:2]:
+            check(response, first, SIGNED())
+            responded += 1
+            response = client.receive()
+        check(response, request, SIGNED(YXDOMAIN))
+    assert responded == (SOURCES // 2 if number == 1 else 0)
+
+
+def test_client_is_served_after_repeated_crashes(start, targets, shim):
+    """A UDP source can be forged, so a crash has no effect on the sender."""
+    shim.crash_on(b"\x06deadly\x04host")
+    daemon = start(targets("one"), popen=shim.popen, **NO_DEADLINE)
+    with daemon.udp_client() as client:
+        for _ in range(2):
+            mark = daemon.mark()
+            client.send(sign(golden(
+                updates=[rr("deadly.host.example.test", 1)])))
+            daemon.wait_log("was killed by signal 6", start=mark)
+            delay = daemon.wait_log(r"restarting in (\d+) ms", start=mark)
+            assert int(delay[1]) >= 100
+            request = update()
+            check(client.exchange(request), request, SIGNED())
+    assert not daemon.log.find("unresponsive")
+
+
+def test_health_check_is_retried_after_a_worker_dies(start, targets):
+    """The worker dies while its health check is in flight."""
+    one, = targets("one")
+    one.own_default = gate = Gate()
+    daemon = start([one.config(timeout_ms=SHORT_MS)], control_socket=True)
+    gate.wait()
+    worker, = daemon.workers()
+    os.kill(worker, signal.SIGKILL)
+    one.own_default = healthy
+    daemon.ctl("wait")
+
+
+@pytest.mark.parametrize("stopped, transport", [(0, "tcp"), (1, "udp")])
+def test_stopped_worker_leaves_other_zones_in_service(start, targets, stopped,
+                                                      transport):
+    daemon = start(targets("one"), workers=2, **NO_DEADLINE)
+    with suspended(daemon.workers()[stopped]):
+        for n in range(SOURCES):
+            request = update_of(ZONES[1 - stopped], f"n{n}")
+            with getattr(daemon, f"{transport}_client")() as client:
+                check(client.exchange(request), request, SIGNED())
+    assert not daemon.log.find("killed")
+
+
+def test_resumed_worker_forwards_no_expired_update(start, targets):
+    """The other worker has relayed the update, and reported its failure."""
+    one, = targets("one")
+    daemon = start([one.config(timeout_ms=SHORT_MS)], workers=2,
+                   unconfirmed="servfail")
+    with suspended(daemon.workers()[1]), daemon.udp_client() as client:
+        request = update_of(ZONES[1], "expired")
+        check(client.exchange(request), request, SIGNED(SERVFAIL))
+    daemon.wait_log("timed out in the queue")
+    # A health check that was in flight has timed out too, so the target may be
+    # down for a moment.
+    with daemon.udp_client() as client:
+        wait_for(lambda: client.exchange(update_of(ZONES[1], "fresh"))
+                 and one.received, "no update is forwarded")
+    assert {r.owner for r in one.received} == {"fresh"}

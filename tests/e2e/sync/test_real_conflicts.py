@@ -9,14 +9,11 @@ import subprocess
 import pytest
 
 import mux
-from servers import FORWARD, KeaD2, dhcid, name_change, random_key
-from sync_cases import (INTERNAL, MANY_LEASES, NO_CHANGE, delete_leases,
-                        host_names, pass_days_until_stamps_are_purged,
-                        share_clock, status_text)
-from sync_rig import (CLIENT_KEY, KINDS, QUICK_START, STATIC, claim, data,
-                      eventually)
-
-REFUSED = r"with an RCODE: 5\b"  # in Kea's log
+from servers import FORWARD, random_key
+from sync_cases import (INTERNAL, KEA_REFUSED, NO_CHANGE,
+                        pass_days_until_stamps_are_purged, register,
+                        share_clock)
+from sync_rig import KINDS, QUICK_START, STATIC, claim, data, eventually
 
 
 # Differences without a version
@@ -113,39 +110,6 @@ def test_zone_that_is_empty_on_one_target_from_the_start_is_a_conflict(rig):
 # While a conflict lasts
 
 
-def register(rig, daemon, names):
-    """Kea asks for each name, for the client of that name. Returns its results
-    by name, and its log."""
-    kea = rig.stack.enter_context(
-        KeaD2(rig.directory / "kea", CLIENT_KEY, daemon.udp[1]))
-    for name in names:
-        kea.send({**name_change("add", name, f"{name}.{FORWARD}", "192.0.2.100",
-                                ttl=600), "dhcid": dhcid(name, FORWARD)})
-    eventually(lambda: len(kea.results()), len(names))
-    results = kea.results()
-    return {name: results[dhcid(name, FORWARD)][0] for name in names}, kea.log()
-
-
-def test_new_clients_are_registered_during_a_mass_deletion(rig):
-    """More clients return than Kea has requests in flight. There is no
-    deadline, because PowerDNS is slow to apply a burst."""
-    daemon, source, other = rig.quick_start("pdns", "pdns", records=MANY_LEASES,
-                                            **mux.NO_DEADLINE)
-    delete_leases(daemon, source, 50)
-    returning, new = host_names(range(35)), host_names(range(150, 155))
-    results, log = register(rig, daemon, returning + new)
-    assert results == {**dict.fromkeys(returning, "ADD_FAILED"),
-                       **dict.fromkeys(new, "ADD_SUCCEEDED")}
-    assert len(re.findall(REFUSED, log)) == len(returning)
-    assert f"--from {other.name}" in status_text(daemon)
-    daemon.wait_state(source, "conflict")
-
-    for name in new:
-        rig.control.edit(*claim(name, name))
-    daemon.sync_from(other)
-    rig.verify(daemon)
-
-
 @pytest.mark.parametrize("edited", [0, pytest.param(1, marks=pytest.mark.slow)],
                          ids=["first", "second"])
 def test_client_whose_lease_one_server_lacks_is_refused(rig, edited):
@@ -156,7 +120,7 @@ def test_client_whose_lease_one_server_lacks_is_refused(rig, edited):
     with rig.unchanged():
         results, log = register(rig, daemon, ["laptop"])
     assert results == {"laptop": "ADD_FAILED"}
-    assert re.search(REFUSED, log)
+    assert re.search(KEA_REFUSED, log)
 
 
 def test_name_deleted_on_the_source_is_free_before_the_next_pass(rig):

@@ -3,36 +3,21 @@
 or to another source (doc/design/SYNC.md 2, rule 7)."""
 import copy
 import functools
-import re
 import subprocess
 
 import pytest
 
-from servers import FORWARD, REVERSE4, zone_file
-from sync_cases import MANY_LEASES, delete_leases, host_names, status_text
+from servers import FORWARD, REVERSE4
+from sync_cases import (LEASES, NO_RIGHT, assert_edits_are_replicated,
+                        load_zone, status_text)
 from sync_rig import (DAY_S, HOUR_S, KINDS, QUICK_START, STATIC, Daemon, claim,
-                      data, eventually, leases, marker, reconfigure, release,
-                      restrict_types, stamp)
+                      data, eventually, marker, reconfigure, restrict_types,
+                      stamp)
 
-NO_RIGHT = "by hand are not copied"
 CLAIMED = "another server claims to be the edit source"
 
 
 # Losses on the source
-
-LEASES = leases(50)
-
-
-def load_zone(server, records):
-    path = server.dir / "deployed.zone"
-    path.write_text(zone_file(FORWARD) + records)
-    server.pdnsutil("load-zone", FORWARD, path)
-
-
-def assert_edits_are_replicated(rig, daemon, source):
-    rig.verify(daemon)
-    rig.edit(source, "add printer 60 A 192.0.2.9", "delete h0")
-    rig.verify(daemon)
 
 
 @pytest.mark.parametrize("records", [
@@ -51,71 +36,6 @@ def test_source_that_lost_records_is_refilled(rig, records):
     daemon.wait_log(f"target {source.name}: (no bookkeeping record|restored)")
 
 
-def delete_all_addresses(server):
-    server.sql("DELETE FROM records WHERE type = 'A'")
-
-
-def load_truncated_zone(server):
-    """The file ends after the records of ddns-mux and some of the leases."""
-    lines = sorted(server.axfr(), key=lambda rr: ("_ddns-mux" not in rr, rr))
-    load_zone(server, "\n".join(lines[:30]) + "\n")
-
-
-@pytest.mark.parametrize("lose", [
-    functools.partial(load_zone, records=STATIC.replace(
-        "192.0.2.25", "192.0.2.24") + "retired A 192.0.2.1\n"),
-    delete_all_addresses, load_truncated_zone],
-    ids=["old-zone-file", "all-addresses", "truncated-load"])
-def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
-    """It stays held when new leases have made it a small part of the zone."""
-    daemon, source, healthy = rig.quick_start("pdns", "pdns",
-                                              records=STATIC + LEASES)
-    daemon.update(*claim("pc", "one"))
-    daemon.wait()
-    lose(source)
-    daemon.ctl("verify")
-    daemon.wait_reason(source, NO_RIGHT)
-    assert NO_RIGHT in " ".join(daemon.ctl("status", status=1).split())
-
-    for first in range(0, 900, 300):
-        daemon.update(*(f"add new{first + n} 60 A 192.0.2.1"
-                        for n in range(300)))
-    daemon.reload()
-    daemon.run_pass()
-    assert NO_RIGHT in daemon.status(source)["reason"]
-    assert data(healthy) == data(rig.control)
-    daemon.sync_from(healthy)
-    assert_edits_are_replicated(rig, daemon, source)
-
-
-def test_loss_is_held_while_the_source_refuses_its_new_marker(rig):
-    """The deletions that are left would pass for an ordinary edit."""
-    daemon, source, healthy = rig.quick_start("knot", "knot",
-                                              records=leases(20))
-    restrict_types(source, "A", stamps=False)
-    source.edit(*(f"delete h{n} A" for n in range(20)))
-    daemon.ctl("verify")
-    daemon.wait_state(healthy, "conflict")
-    source.edit(*(f"add h{n} 600 A 192.0.2.100" for n in range(15)))
-    reconfigure(source)
-    daemon.ctl("verify")
-    eventually(lambda: " edits" in str(source.axfr()), False)
-    daemon.run_pass()
-    assert data(healthy) == data(rig.control)
-
-
-def test_loss_of_leases_with_their_stamps_counts_as_deletions(rig):
-    """The static records alone are less than a tenth of the zone."""
-    daemon, source, healthy = rig.quick_start("pdns", "pdns")
-    daemon.update(*(f"add new{n} 60 A 192.0.2.1" for n in range(300)))
-    daemon.wait()
-    load_zone(source, "".join(f"{line}\n" for line in source.axfr()
-                              if line.startswith("_ddns-mux.")))
-    daemon.ctl("verify")
-    daemon.wait_reason(source, f"--from {healthy.name}")
-    assert data(healthy) == data(rig.control)
-
-
 @pytest.mark.parametrize("is_marked", [False, True], ids=["new", "synced"])
 def test_copies_that_differ_when_the_setting_is_added_are_kept(rig, is_marked):
     records = LEASES + marker(DAY_S, 2 * DAY_S) * is_marked
@@ -127,55 +47,6 @@ def test_copies_that_differ_when_the_setting_is_added_are_kept(rig, is_marked):
         daemon.run_pass()
     daemon.sync_from(healthy)
     assert_edits_are_replicated(rig, daemon, source)
-
-
-# Mass deletions
-
-
-@pytest.mark.parametrize("fault, ended", [
-    ("down", 20), ("reloaded", 20), ("restored", 20),
-    pytest.param("down", 140, marks=pytest.mark.slow),
-    pytest.param("restored", 140, marks=pytest.mark.slow)])
-def test_leases_that_end_during_an_outage_are_no_mass_deletion(rig, fault,
-                                                               ended):
-    daemon, source, other = rig.quick_start("pdns", "pdns", records=MANY_LEASES)
-
-    def end_leases():
-        for name in host_names(range(ended)):
-            daemon.update(*release(name, name))
-    if fault == "restored":
-        backup = other.backup()
-        daemon.wait()
-        end_leases()
-        daemon.wait()
-    with other.stopped():
-        if fault == "restored":
-            other.restore(backup)
-        else:
-            end_leases()
-        if fault == "reloaded":
-            daemon.reload()  # which discards the hints
-        rig.edit(source, "delete www AAAA")
-    rig.converge(daemon)
-    rig.edit(source, "add printer 60 A 192.0.2.9")
-    rig.verify(daemon)
-
-
-@pytest.mark.parametrize("observer", ["other-mux", "reloaded"])
-def test_mass_deletion_is_reported_for_the_whole_zone(rig, observer):
-    daemon, source, other = rig.quick_start("pdns", "pdns", records=MANY_LEASES)
-    second, *_ = rig.quick_start()
-    with second.without_transfers(source, other):
-        delete_leases(daemon, source, 30)
-    if observer == "reloaded":
-        daemon.reload()
-    reporter = daemon if observer == "reloaded" else second
-    reporter.run_pass()
-    text = status_text(reporter)
-    assert "30 names are on pdns-2 but not on pdns-1" in text
-    assert set(re.findall(r'"(ddns-muxctl sync [^"]*)"', text)) == {
-        f"ddns-muxctl sync {FORWARD} --from {server.name}"
-        for server in rig.servers}
 
 
 # The setting

@@ -13,17 +13,40 @@ import pytest
 
 import mux
 from client import TIMEOUT_S
+from daemon_util import memory_kb
+from mux import muxctl
 from servers import FORWARD, send_update
 from sync_cases import INTERNAL, boot
 from sync_rig import (CLIENT_KEY, DAY_S, KINDS, QUICK_START, STATIC, Daemon,
                       claim, data, eventually, leases, lookup, marker, release,
-                      renew, values)
+                      renew, stamp, values)
 
 LEASE_INTERVAL_S = 0.1
 each_kind = pytest.mark.parametrize("kind", KINDS)
 PLOTTER = "plotter 3600 A 192.0.2.8\n"
 PROMOTION_TRANSFERS_MAX = 10  # five passes
 PRODUCTION = "@ MX 10 h0\n" + "".join(f"h{n} A 192.0.2.{n}\n" for n in range(8))
+
+
+@pytest.mark.slow
+def test_300000_leases_with_stamps_fill_an_empty_server(rig):
+    """doc/design/SYNC.md 9 names this size. Its audit lines exceed what a
+    worker may log at once."""
+    count = 300_000
+    daemon, source, empty = rig.start("knot", "bind", records="",
+                                      audit_log=True)
+    worker, = daemon.workers()
+    kept = "".join(line + "\n" for line in source.axfr() if " TXT " in line)
+    with daemon.without(source, empty), source.stopped(), empty.stopped():
+        source.wipe()
+        source.load(kept + leases(count) +
+                    "".join(stamp(f"h{n}", 60) for n in range(count)))
+        empty.wipe()
+    daemon.wait_log("audit id=", 4 * TIMEOUT_S)
+    muxctl("-s", daemon.socket, "wait", "--timeout", "900", timeout=None)
+    assert memory_kb(worker, "VmHWM") < (256 + 64) << 10
+    daemon.stop()
+    assert sum(": audit id=" in line for line in daemon.log.lines) == 2 * count
 
 
 # A second server, while leases arrive (doc/MAINTENANCE.md 1.2)

@@ -1,14 +1,11 @@
 # SPDX-License-Identifier: ISC
-"""Zones that a real server has but cannot transfer, and a very large one."""
+"""Zones that a real server has but cannot transfer."""
 import pytest
 
-from client import TIMEOUT_S
-from daemon_util import memory_kb
 from guide import explained
-from mux import SHORT_MS, muxctl
+from mux import SHORT_MS
 from servers import FORWARD, HOST
-from sync_rig import (CHILD, claim, eventually, leases, lookup, reconfigure,
-                      stamp, values)
+from sync_rig import CHILD, claim, eventually, lookup, reconfigure, values
 
 
 def strings(size):
@@ -111,24 +108,3 @@ def test_expanded_alias_is_copied_as_an_address(rig):
         empty.wipe()
     daemon.wait()
     assert ("odd.example.org", "A", "192.0.2.154", 60) in empty.rows()
-
-
-@pytest.mark.slow
-def test_300000_leases_with_stamps_fill_an_empty_server(rig):
-    """doc/design/SYNC.md 9 names this size. Its audit lines exceed what a
-    worker may log at once."""
-    count = 300_000
-    daemon, source, empty = rig.start("knot", "bind", records="",
-                                      audit_log=True)
-    worker, = daemon.workers()
-    kept = "".join(line + "\n" for line in source.axfr() if " TXT " in line)
-    with daemon.without(source, empty), source.stopped(), empty.stopped():
-        source.wipe()
-        source.load(kept + leases(count) +
-                    "".join(stamp(f"h{n}", 60) for n in range(count)))
-        empty.wipe()
-    daemon.wait_log("audit id=", 4 * TIMEOUT_S)
-    muxctl("-s", daemon.socket, "wait", "--timeout", "900", timeout=None)
-    assert memory_kb(worker, "VmHWM") < (256 + 64) << 10
-    daemon.stop()
-    assert sum(": audit id=" in line for line in daemon.log.lines) == 2 * count

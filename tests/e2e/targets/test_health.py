@@ -77,31 +77,6 @@ def test_connect_timeout_marks_the_target_down(start, targets, stack):
         assert "two=not-sent" in send(daemon, client)
 
 
-@pytest.mark.parametrize("deadline_ms", [400, ENDLESS_MS])
-def test_udp_is_used_if_a_firewall_drops_tcp(start, stack, deadline_ms):
-    one = stack.enter_context(full_backlog(stack, "one"))
-    daemon = start([one], client_deadline_ms=deadline_ms)
-    with daemon.udp_client() as client:
-        client.send(sign(message(updates=[address()])))
-        request = kea_updates.fresh("add")
-        wait_for(lambda: client.exchange(request, 1) is not None, "no response")
-
-
-def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
-    one, = targets("one", tcp=False)
-    daemon = start([one], popen=shim.popen)
-    with daemon.udp_client() as client:
-        # The first update may fail, because TCP is tried for it.
-        assert any(client.exchange(sign(message(updates=[address()])), 1)
-                   for _ in range(10))
-        assert one.received[-1].transport == "udp"
-        one.open_tcp()
-        for _ in range(5):
-            shim.mono_s += 31
-            send(daemon, client)
-        assert one.received[-1].transport == "tcp"
-
-
 def test_down_target_is_probed(start, targets):
     """Probes are rate-limited SOA queries for one of the target's zones."""
     one, two = targets("one", "two")

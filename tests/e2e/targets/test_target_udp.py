@@ -13,13 +13,13 @@ import fake
 import wire
 from bad_responses import IGNORED
 from client import TIMEOUT_S
-from daemon_util import assert_responds, wait_for
+from daemon_util import assert_responds
 from expect import SIGNED, check, check_all
 from fake import bad_time, both, custom_reply, ok, unsigned
 from mux import NO_DEADLINE
 from target_util import (FAILED, H1, conditional_update, exchange, udp_env,
                          update)
-from wire import FORMERR, NOERROR, NOTAUTH, REFUSED, golden, question, rr, sign
+from wire import FORMERR, NOTAUTH, REFUSED, golden, question, rr, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.portable]
 
@@ -171,51 +171,6 @@ def test_signed_badtrunc_is_a_failure(env):
 def test_rcode_is_returned_with_prerequisites(env, code):
     want = SIGNED(code) if code <= 10 else FAILED
     exchange(env, conditional_update(), fake.rcode(code), want)
-
-
-UDP_SIZE = 1232
-SIZES = [UDP_SIZE, UDP_SIZE + 1]
-
-
-def test_signed_size_selects_the_transport(start, targets):
-    """The size includes the TSIG of the individual target."""
-    small, = targets("small")
-    big, = targets("big", key=wire.Key("a-long-name.for.a.key", b"k" * 64,
-                                       "hmac-sha512"))
-    daemon = start([small.config(transport="udp"),
-                    big.config(transport="udp")])
-    with daemon.udp_client() as client:
-        for target in (small, big):
-            for size in SIZES:
-                request = sign(wire.padded(size, target.key))
-                check(client.exchange(request), request, SIGNED())
-    for target in (small, big):
-        forwarded = cases.forwarded_to(target)
-        assert set(SIZES) <= {len(r.data) for r in forwarded}
-        for copy in forwarded:
-            assert (copy.transport == "udp") == (len(copy.data) <= UDP_SIZE)
-
-
-@pytest.mark.parametrize("transport", ["auto", "tcp"])
-def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
-    one, = targets("one")
-    daemon = start([one.config(transport=transport)])
-    assert_responds(daemon.udp)
-    assert [r.transport for r in one.received] == ["tcp"]
-
-
-def test_udp_is_used_if_tcp_is_refused(start, targets):
-    """A probe detects this, so no update is sent over both transports."""
-    one, = targets("one", tcp=False)
-    daemon = start([one], unconfirmed="servfail")
-    with daemon.udp_client() as client:
-        # Updates fail until the probe has completed.
-        wait_for(lambda: client.exchange(update())[3] & 15 == NOERROR,
-                 "updates still fail")
-        for _ in range(3):
-            request = update()
-            check(client.exchange(request), request, SIGNED())
-    assert [r.transport for r in one.received] == ["udp"] * 4
 
 
 def test_batched_updates_are_each_forwarded_once(start, targets):

@@ -1,8 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Forwarding for zones that are not synced, with scripted targets: required
-confirmations, late results, order per name, and responses over TCP."""
-import time
-
+"""Which updates of a zone that is not synced reach the scripted targets, and
+the response that a TCP client always gets."""
 import pytest
 
 import cases
@@ -10,40 +8,14 @@ import fake
 import kea_updates
 import wire
 from daemon_util import wait_for_counters
-from expect import SIGNED, check_all
-from fake import Gate, after, drop, ok, rcode
-from mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
-from target_util import DOWN, FAILED, send, update
-from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, address, message, sign
+from expect import SIGNED
+from fake import drop, ok, rcode
+from mux import LONG_DEADLINE, SHORT_MS
+from target_util import (DOWN, FAILED, expect_all, in_several_zones, no_timeout,
+                         numbered, send, update)
+from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-STRATEGIES = ["all", "available", "any", 2]
-
-
-def no_timeout(targets):
-    return [target.config(timeout_ms=ENDLESS_MS) for target in targets]
-
-
-def numbered(number, *labels):
-    """An update of these names, recognisable by numbers()."""
-    return sign(message(ident=number, updates=[
-        address(f"{label}.{wire.ZONE}", number) for label in labels]))
-
-
-def numbers(requests):
-    return [r.msg.updates[0].rdata[-1] for r in requests]
-
-
-def expect_all(client, requests, want):
-    """Sends the requests at once. Each one gets this response."""
-    client.send_all(requests)
-    check_all(client, requests, want)
-
-
-def in_several_zones():
-    """Updates of enough zones that each of two workers owns some."""
-    return [sign(message(ident=i, zone=f"z{i}.test",
-                         updates=[address(f"h.z{i}.test")])) for i in range(8)]
 
 
 # Required confirmations
@@ -85,86 +57,6 @@ def test_all_ignores_a_down_target_of_another_zone(start, targets, stack):
     daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
         send(daemon, client)
-
-
-def test_available_waits_for_a_straggler_until_the_deadline(start, targets):
-    gate = Gate()
-    both = targets("quick") + targets("slow", default=gate)
-    daemon = start(no_timeout(both), require_confirmation="available")
-    with daemon.udp_client() as client:
-        started = time.monotonic()
-        expect_all(client, [kea_updates.fresh("add")], SIGNED())
-        assert time.monotonic() - started >= 0.4
-        gate.wait()
-        gate.open(rcode(YXDOMAIN))
-        assert "slow=YXDOMAIN" in daemon.wait_update(client)
-        assert client.pending() == []
-
-
-# Late results
-
-
-@pytest.mark.parametrize("transport", ["udp", "tcp"])
-@pytest.mark.parametrize("strategy", STRATEGIES)
-def test_result_after_the_deadline_reaches_the_client(start, targets, strategy,
-                                                      transport):
-    both = targets("a", "b", default=after(1.2, ok))
-    daemon = start(no_timeout(both), require_confirmation=strategy, workers=2)
-    with getattr(daemon, transport + "_client")() as client:
-        expect_all(client, in_several_zones(), SIGNED())
-    daemon.stop()
-    assert not daemon.log.find(DOWN.format("."))
-
-
-def test_deadline_limits_queueing_only_over_udp(start, targets):
-    gate = Gate()
-    one, = targets("one")
-    one.set_script(gate)
-    daemon = start(no_timeout([one]), unconfirmed="servfail")
-    with daemon.tcp_client() as tcp, daemon.udp_client() as udp:
-        tcp.send(numbered(1, "h"))
-        tcp.send(numbered(2, "h"))
-        assert tcp.pending() == []
-        gate.wait()
-        expect_all(udp, [numbered(3, "h")], FAILED)
-        gate.open()
-        assert [tcp.receive()[3] & 15 for _ in range(2)] == [NOERROR] * 2
-    daemon.stop()
-    assert numbers(one.received) == [1, 2]
-
-
-# Order per name
-
-
-@pytest.mark.parametrize("transport", ["udp", "tcp"])
-@pytest.mark.parametrize("strategy", ["available", "any"])
-def test_slow_target_gets_a_name_in_order(start, targets, strategy, transport):
-    """One update at a time, while the clients and other names proceed."""
-    gate = Gate()
-    quick, slow = targets("quick") + targets("slow", default=gate)
-    daemon = start([quick, slow.config(timeout_ms=ENDLESS_MS,
-                                       transport=transport)],
-                   require_confirmation=strategy)
-    with daemon.udp_client() as client:
-        for number, label in enumerate(["host", "HOST", "host", "other"], 1):
-            expect_all(client, [numbered(number, label)], SIGNED())
-    assert numbers(quick.received) == [1, 2, 3, 4]
-    for expected in [1, 4], [2], [3]:
-        assert numbers(gate.wait(len(expected))) == expected
-        gate.open()
-
-
-def test_update_of_two_names_is_not_overtaken(start, targets):
-    """While it waits for one name, it keeps its position for the other."""
-    gate = Gate()
-    one, = targets("one", default=gate)
-    daemon = start(no_timeout([one]), **NO_DEADLINE)
-    with daemon.udp_client() as client:
-        for number, labels in enumerate(["a", "ab", "b", "c"], 1):
-            client.send(numbered(number, *labels))
-        for expected in [1, 4], [2], [3]:
-            assert numbers(gate.wait(len(expected))) == expected
-            gate.open()
 
 
 # A TCP client always gets a response, although "unconfirmed" is "silent"

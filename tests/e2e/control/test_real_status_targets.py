@@ -1,0 +1,331 @@
+# SPDX-License-Identifier: ISC
+"""The status after the outages and faults of real servers: see
+harness/status_check.py."""
+import datetime
+import re
+import time
+
+import pytest
+
+import mux
+from guide import explained
+from servers import FORWARD, REVERSE4, random_key, with_dnsproxy
+from status_util import (TARGET_TIMEOUT_S, ZONES, check, output, report,
+                         start_with_zones, wait_down)
+from sync_rig import (KINDS, QUICK_START, Daemon, claim, data, eventually,
+                      leases, reconfigure, renew, serial, stamps)
+
+
+def logged_at(match):
+    return datetime.datetime.fromisoformat(match.string.partition("Z ")[0])
+
+
+def test_target_that_drops_packets_is_down_after_the_timeout(rig, stack):
+    earlier, _, silent = rig.start("pdns", "pdns", **QUICK_START)
+    earlier.stop()
+    daemon = Daemon(rig, **QUICK_START)
+    daemon.links[silent].cut("silent")
+    stack.enter_context(daemon)
+    found = report(daemon, 1, is_settled=False)
+    assert found["targets"][1]["state"] == "checking"
+    down = daemon.wait_log("target pdns-2: down: timeout")
+    elapsed = logged_at(down) - logged_at(daemon.wait_log("notice: ready"))
+    # The host may be busy.
+    assert elapsed.total_seconds() < TARGET_TIMEOUT_S + 1.5
+    found = report(daemon, 1)
+    assert found["targets"][1]["state"] == "down"
+    daemon.links[silent].is_cut = False
+    rig.verify(daemon)
+
+
+def test_servers_that_fail_every_update_are_critical(rig):
+    """Another server responds to the queries for stamps that do not exist."""
+    for server in rig.add("knot"), rig.add("knot"):
+        with server.stopped():
+            with_dnsproxy(server, rig.stack)
+    daemon = rig.daemon(**QUICK_START)
+    eventually(lambda: report(daemon)["state"], "down")
+    assert "ddns-muxctl probe" in report(daemon, 2)["targets"][0]["reason"]
+    assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
+    for server in rig.servers:
+        reconfigure(server)
+    daemon.wait()
+    daemon.update(*claim("phone", "two"))
+    eventually(lambda: report(daemon)["state"], "OK")
+
+
+def test_edit_source_is_shown(rig, tmp_path):
+    page = tmp_path / "index.html"
+    daemon, source, other = rig.quick_start("knot", "knot",
+                                            status_page=str(page))
+
+    def check(sentence, is_copied):
+        eventually(lambda: sentence in output(daemon, status=None), True)
+        assert {(row["target"], row["edit_source"], row["edits_copied"])
+                for row in report(daemon)["zones"]} == {
+            (source.name, True, is_copied), (other.name, False, False)}
+
+    check("knot-1 is the edit source; edit by hand only there", True)
+    with daemon.without(source):
+        check("on the others will be undone; send changes through", False)
+        eventually(lambda: "edit source, but is down" in page.read_text(), True)
+        other.edit("add printer 60 A 192.0.2.9")
+    daemon.wait()
+    daemon.wait_log("warning: .*printer.*undone")
+    with daemon.without(other):
+        for zone in FORWARD, REVERSE4:  # a conflict delays the move
+            source.edit("add note 60 TXT pending", zone=zone)
+        daemon.reload(sync_edits_from=other.name)
+    source, other = other, source
+    check("knot-2 is the edit source, but its edits are not being", False)
+
+
+def test_update_missed_outside_sync_zones_is_shown(rig):
+    """A lease changes two zones, and the advice repairs both."""
+    daemon, first, second = rig.start("pdns", "knot", sync_zones=[])
+    with daemon.without(second):
+        daemon.update(*claim("laptop", "one"))
+        daemon.update(f"add 1 60 PTR laptop.{FORWARD}", zone=REVERSE4)
+    daemon.wait()
+    eventually(lambda: [target["missed_updates"]
+                        for target in report(daemon)["targets"]], [0, 2])
+    shown = output(daemon, "status", status=1)
+    assert f"{second.name}: missed 2 updates, last in {REVERSE4}" in shown
+    assert f"{first.name}: missed" not in shown
+    advice = re.search('run "ddns-muxctl (.*)" for each zone outside '
+                       "sync_zones, then reload", shown)[1]
+    for zone in FORWARD, REVERSE4:
+        command = advice.replace("ZONE", zone).replace("CORRECT_SERVER",
+                                                       first.name)
+        daemon.command(*command.split(), "--yes")
+        rig.verify(daemon, zone=zone)
+    daemon.reload()
+    daemon.wait()
+    daemon.ctl("status")
+
+
+def test_updates_missed_by_both_servers_are_copied_by_name(rig):
+    """Follows "outside sync_zones" in DIAGNOSTICS of ddns-mux(8)."""
+    daemon, first, second = rig.start("pdns", "knot", sync_zones=[])
+    for absent, host in (second, "laptop"), (first, "phone"):
+        with daemon.without(absent):
+            daemon.update(*claim(host, "one"))
+        daemon.wait()
+    for source, host in (first, "laptop"), (second, "phone"):
+        assert host in daemon.command("compare", FORWARD, status=1)
+        daemon.sync_from(source, ("--name", f"{host}.{FORWARD}", "--yes"))
+    rig.verify(daemon)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_wrong_target_secret_has_one_cause(rig, stack, kind):
+    rig.start("bind", kind, **QUICK_START)[0].stop()
+    daemon = Daemon(rig, **QUICK_START)
+    targets = daemon.target_groups()
+    targets[1]["tsig"] = random_key("mux.").config()
+    daemon.rewrite(targets, daemon.keys, **daemon.settings)
+    stack.enter_context(daemon)
+    daemon.wait_log(f"target {kind}-2: refusing")
+    daemon.request_pass()
+    found = report(daemon, 1)
+    reasons = [row["reason"] for row in found["targets"] + found["zones"]
+               if row["reason"]]
+    cause = "our key is rejected" if kind == "pdns" else "wrong secret"
+    assert len(reasons) == 1 and cause in reasons[0]
+    assert not daemon.log.find("no SOA record")
+
+
+def test_wrong_secret_over_udp_is_not_an_outage(rig, stack):
+    """An unsigned datagram does not end its request, but it is a response."""
+    rig.add("bind")
+    daemon = Daemon(rig, timeout_ms=2000)  # the check has to time out twice
+    target, = daemon.target_groups()
+    target.update(tsig=random_key("mux.").config(), transport="udp")
+    daemon.rewrite([target], daemon.keys, **daemon.settings)
+    stack.enter_context(daemon)
+    daemon.wait_log("target bind-1: refusing: wrong secret")
+    assert not daemon.log.find("target bind-1: down")
+
+
+def test_large_repair_ends_with_one_summary(rig):
+    daemon, _ = rig.start("pdns", records=leases(300))
+    rig.add("knot", "")
+    daemon.reload()
+    rig.verify(daemon)
+    daemon.wait_log(r"notice: .*knot-2: 300 names repaired in [\d.]+ s, 0 rec")
+    assert sum(" repaired in " in line for line in daemon.log.lines) == 1
+
+
+@pytest.mark.parametrize("fault", ["refused", "silent"])
+def test_outage_that_has_ended_is_only_a_recent_problem(rig, fault):
+    daemon, *servers = rig.quick_start("pdns", "pdns")
+    with daemon.without(*servers, fault=fault):
+        eventually(lambda: report(daemon)["state"], "down")
+        for name in "laptop", "phone":
+            assert daemon.send(*claim(name, name)) == "SERVFAIL"
+        check(daemon, "down")
+    text = check(daemon, "OK")
+    assert "recent problems" in text and "ddns-muxctl" not in text
+
+
+def test_advice_ends_with_the_outage(rig):
+    daemon, _, server = rig.quick_start("knot", "knot",
+                                        require_confirmation="all")
+    with daemon.without(server, fault="refused"):
+        advice = re.search('"ddns-muxctl (disable.*?)"', check(daemon, "down"))
+        daemon.ctl(*advice[1].split())
+        check(daemon, "degraded")
+        daemon.ctl("enable", server.name)
+        check(daemon, "down")
+        assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
+    for text in check(daemon, "OK"), daemon.ctl("lookup", "laptop", status=1):
+        assert "a name server was down" in text and "disable" not in text
+
+
+def test_reload_that_changes_nothing_changes_no_status(rig):
+    daemon, *_ = rig.quick_start("pdns", "pdns")
+    daemon.reload()
+    assert "edit by hand only there" in check(daemon, "OK")
+
+
+@pytest.mark.parametrize("synced", [ZONES, []], ids=["synced", "plain"])
+def test_zone_whose_only_server_is_down_fails(rig, synced):
+    _, only = rig.add("pdns"), rig.add("knot")
+    daemon = start_with_zones(rig, [[FORWARD], ZONES], sync_zones=synced)
+    check(daemon, "OK")
+    with daemon.without(only):
+        assert f"cannot update {REVERSE4}: knot-2 is down" in check(
+            daemon, "failing")
+
+
+def test_zone_that_was_never_synced_needs_all_servers(rig):
+    _, down = rig.add("pdns"), rig.add("bind")
+    daemon = Daemon(rig, **QUICK_START)
+    daemon.links[down].cut("refused")
+    rig.stack.enter_context(daemon)
+    advice = re.search('needs all name servers; [^"]*"ddns-muxctl (.*?)"',
+                       check(daemon, "down"))
+    daemon.ctl(*advice[1].split())
+    check(daemon, "degraded")
+
+
+def test_refused_transfer_does_not_stop_updates(rig):
+    rig.add("pdns")
+    reconfigure(rig.add("pdns"), "dnsupdate=yes",
+                "dnsupdate=yes\ndisable-axfr=yes")
+    check(rig.daemon(**QUICK_START), "degraded")
+
+
+def test_names_that_a_server_rejects_are_not_critical(rig):
+    daemon, *servers = rig.quick_start("bind", "bind")
+    for server in servers:
+        reconfigure(server, "primary;", "primary; check-names fail;")
+    daemon.wait()
+    for name in "tv-", "radio-":
+        assert daemon.send(*claim(name, name)) == "REFUSED"
+    eventually(lambda: report(daemon)["keys"][0]["failed"], 2)
+    check(daemon, "OK")
+
+
+def add_with_disk(rig, kind):
+    """Adds a server that survives set_disk_full()."""
+    server = rig.add(kind)
+    server.allow_full_disk()
+    return server
+
+
+@pytest.mark.parametrize("kind, workers", zip(KINDS, [1, 2, 3]))
+def test_servers_that_cannot_write_are_critical(rig, kind, workers):
+    servers = [add_with_disk(rig, kind) for _ in range(2)]
+    daemon, *_ = rig.quick_start(workers=workers, **mux.NO_DEADLINE)
+    with rig.unchanged(lambda server: data(server) | stamps(server)):
+        for server in servers:
+            server.set_disk_full(True)
+        assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+        eventually(lambda: "free disk space" in " ".join(
+            daemon.ctl("status", status=None).split()), True)
+        check(daemon, "down")
+        daemon.reload()
+        check(daemon, "down")
+        for server in servers:
+            server.set_disk_full(False)
+        eventually(lambda: report(daemon)["state"], "OK")
+        daemon.wait()
+    check(daemon, "OK")
+
+
+def test_server_that_could_not_write_still_gets_updates(rig):
+    full, freed = (add_with_disk(rig, kind) for kind in ("pdns", "knot"))
+    daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
+    full.set_disk_full(True)
+    freed.set_disk_full(True)
+    assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+    check(daemon, "down")
+    freed.set_disk_full(False)
+    daemon.update(*claim("laptop", "a"))
+    check(daemon, "degraded")
+
+
+def test_disks_that_fill_one_after_the_other_are_critical(rig):
+    early, late = (add_with_disk(rig, "bind") for _ in range(2))
+    daemon, *_ = rig.quick_start(**mux.NO_DEADLINE)
+    early.set_disk_full(True)
+    daemon.update(*claim("laptop", "a"))
+    daemon.wait_reason(early, "SERVFAIL")
+    late.set_disk_full(True)
+    assert daemon.send(*renew("laptop", "a")) == "SERVFAIL"
+    eventually(lambda: report(daemon)["state"], "failing")
+
+
+def test_failed_write_test_is_repeated_after_a_pause(rig):
+    """Each repetition has two updates: the permission check, and the write."""
+    pause_s, pauses = 1, 3
+    server = add_with_disk(rig, "pdns")
+    daemon, _ = rig.quick_start(workers=1, **mux.NO_DEADLINE)
+    server.set_disk_full(True)
+    assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
+    eventually(lambda: report(daemon)["state"], "down")
+    link = daemon.links[server]
+    start_s = time.monotonic()
+    goal = link.updates + 2 * len(ZONES) * (pauses + 1)
+    eventually(lambda: link.updates >= goal, True)
+    assert time.monotonic() - start_s >= pauses * pause_s
+
+
+def test_record_that_no_server_can_store_is_not_critical(rig):
+    daemon, *servers = rig.quick_start("bind", "bind", **mux.NO_DEADLINE)
+    for server in servers:
+        reconfigure(server, "primary;", "primary; max-records 50;")
+    daemon.wait()
+    mark, before = daemon.mark(), serial(servers[0])
+    for name in "tv", "radio":
+        assert daemon.send(*(f"add {name} 60 A 192.0.2.{n}"
+                             for n in range(50))) == "SERVFAIL"
+    eventually(lambda: serial(servers[0]) > before, True)  # the write test
+    daemon.wait()
+    check(daemon, "OK")
+    assert not daemon.log.find("refusing", mark)
+
+
+@pytest.mark.parametrize("zone", ZONES, ids=["synced", "plain"])
+def test_failure_says_that_the_servers_are_slow(rig, zone):
+    daemon, *_ = rig.start("knot", "knot", timeout_ms=500)
+    for link in daemon.links.values():
+        link.delay_s = 0.7
+    assert daemon.send("add a 60 TXT a", zone=zone) == "SERVFAIL"
+    assert "timeout_ms" in explained(daemon.wait_log(
+        rf"name=a\.{zone}: .*update .*")[0])
+    wait_down(daemon, *rig.servers)
+    assert daemon.send("add b 60 TXT b", zone=zone) == "SERVFAIL"
+    assert "timeout_ms" in explained(daemon.wait_log(
+        rf"name=b\.{zone}: .*update .*")[0])
+    daemon.timeout = {"timeout_ms": 10000}
+    daemon.reload()
+    assert daemon.send("add b 60 TXT b", zone=zone) == "NOERROR"
+
+
+def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
+    daemon, _, server = rig.quick_start("knot", "knot")
+    with daemon.without(server, fault="silent TCP"):
+        assert "timeout over TCP" in daemon.ctl("probe", server.name, FORWARD,
+                                                status=1)

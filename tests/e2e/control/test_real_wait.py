@@ -1,0 +1,38 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl wait, with real servers."""
+import pytest
+
+import mux
+from servers import FORWARD, REVERSE4
+from status_util import check, output
+from sync_rig import QUICK_START, STATIC, claim, eventually, reconfigure
+
+
+@pytest.mark.parametrize("zones", [[FORWARD], []], ids=["synced", "plain"])
+def test_wait_fails_if_a_restarted_target_refuses_updates(rig, zones):
+    daemon, first, _ = rig.start("pdns", "pdns", sync_zones=zones)
+    daemon.update(*claim("laptop", "one"))
+    reconfigure(first, "dnsupdate=yes", "dnsupdate=no")
+    eventually(lambda: "updates refused" in output(
+        daemon, "wait", "--timeout", "1", first.name, status=1), True)
+    reconfigure(first)
+    daemon.wait()
+
+
+def test_wait_tests_the_permissions_of_every_synced_zone(rig):
+    daemon, _, server = rig.start("knot", "rndc-bind", **QUICK_START)
+    server.rndc("freeze", REVERSE4)
+    eventually(lambda: f"{server.name}: {REVERSE4}: updates refused" in output(
+        daemon, "wait", "--timeout", "1", status=1), True)
+    server.rndc("thaw", REVERSE4)
+    daemon.wait()
+
+
+def test_conflict_ends_wait_and_is_printed_once(rig):
+    source = rig.add("pdns", STATIC + "printer A 192.0.2.9\n")
+    rig.add("bind")
+    rig.add("knot")
+    daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
+    waited = daemon.ctl("wait", "--timeout", str(mux.ENDLESS_MS), status=1)
+    for text in " ".join(waited.split()), check(daemon, "degraded"):
+        assert text.count(f"printer.{FORWARD} is on") == 1

@@ -1,0 +1,130 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl status, with scripted targets."""
+import base64
+import json
+import re
+
+import pytest
+
+import fake
+import kea_updates
+import wire
+from control_client import add, zones
+from daemon_util import assert_responds, wait_for
+from servers import send_update
+
+pytestmark = pytest.mark.asan
+
+
+@pytest.mark.bsd_sandbox
+def test_status_reports_a_healthy_daemon(controlled):
+    daemon, *_ = controlled(workers=2)
+    assert_responds(daemon.udp)
+
+    def is_counted():
+        return json.loads(daemon.ctl("status", "--json"))["accepted"] == 1
+    wait_for(is_counted, "the update is not counted")
+    text = daemon.ctl()
+    assert "state      OK" in text
+    assert "workers    2 of 2, 0 restarts" in text
+    assert re.search(r"(?m)^one \(127\S+\) +up for \d+ seconds?$", text)
+    found = json.loads(daemon.ctl("--json", "status"))
+    assert found["state"] == "OK" and found["accepted"] == 1
+    assert [t["state"] for t in found["targets"]] == ["up", "up"]
+
+
+def test_status_shows_health_without_traffic(start, targets):
+    """The health of each target is known from start-up."""
+    one, two = targets("one", "two")
+    daemon = start([one, two, fake.closed("three")], control_socket=True,
+                   require_confirmation="available")
+    found = json.loads(daemon.ctl("status", "--json", status=1))
+    assert [t["state"] for t in found["targets"]] == ["up", "up", "down"]
+    assert found["p50_s"] is None
+    assert re.search(r"(?s)\nreason +three: unreach.*\nthree .* down for \d+ s",
+                     daemon.ctl("status", status=1))
+
+
+def test_plain_zones_are_not_reported_in_sync(controlled):
+    daemon, *_ = controlled()
+    assert zones(daemon) == {}
+    assert not re.search("equal|sync", daemon.ctl())
+
+
+def test_status_counts_the_updates_that_a_down_target_misses(synced, pair):
+    daemon = synced(pair)
+    pair[1].stop()
+    for name in "abc":
+        add(daemon.tcp[1], wire.GOLDEN_KEY, name)
+    row = rf"mem-2 .* down .*\n(  .*\n)*  {kea_updates.FORWARD}\.? +3 updates"
+    wait_for(lambda: re.search(row, daemon.ctl(status=None)), "not counted")
+    daemon.ctl("reload")
+    assert [z["missed_updates"] for z in zones(daemon).values()] == [0, 3]
+    pair[1].start()
+    daemon.ctl("wait")
+    assert zones(daemon)["mem-2"]["missed_updates"] == 0
+    daemon.wait_log("mem-2: 3 names repaired")
+
+
+def test_status_fits_80_columns(start):
+    """With the longest names, an IPv6 address, and many zones."""
+    long_zone = ".".join(["z" * 59] * 3) + "."
+    names = [long_zone, *(f"z{n}.test." for n in range(20))]
+    target = dict(fake.closed("t").config(), name="t" * 63, address="[::1]:1")
+    daemon = start([target], control_socket=True, sync_zones=names)
+    short, full = daemon.ctl(status=2), daemon.ctl("-v", status=2)
+    for text in short, full, daemon.ctl("wait", "--timeout", "0", status=1):
+        assert max(map(len, text.splitlines())) <= 80, text
+    assert re.search(r"\n  21 zones +unverified +0  never\n", short)
+    assert all(name in "".join(full.split()) for name in names)
+    assert "t" * 63 + " ([::1]:1)" in full
+
+
+def test_missed_update_shows_and_survives_a_reload(synced, pair):
+    daemon = synced(pair)
+    pair[1].stop()
+    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    assert zones(daemon, 1)["mem-2"]["state"] != "in sync"
+    pair[1].start()
+    daemon.ctl("wait")
+    pair[1].stop()
+    verified_s = zones(daemon)["mem-2"]["verified_at"]
+    daemon.rewrite(pair[::-1], **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_at"] >= verified_s > 0
+    assert re.search(r'zone_repaired_total{target="mem-2".*} 1\n',
+                     daemon.ctl("stats", "--prometheus"))
+    daemon.rewrite([pair[0], {**pair[1].config(), "address": "127.0.0.1:1"}],
+                   **daemon.settings)
+    daemon.ctl("reload")
+    assert zones(daemon)["mem-2"]["verified_at"] == 0
+
+
+def test_each_idle_shard_detects_an_outage(start):
+    daemon = start([fake.closed("one")], control_socket=True, workers=3,
+                   sync_zones=[f"z{n}.test" for n in range(20)])
+    for worker in range(3):
+        daemon.wait_log(f"worker {worker}: info: target one .*TCP connection")
+
+
+def test_client_error_leaves_targets_up(synced, pair):
+    daemon = synced(pair)
+    assert send_update(daemon.tcp[1], wire.GOLDEN_KEY, ["delete a"],
+                       "typo.test") == "NOTAUTH"
+    daemon.ctl("wait")
+    assert not daemon.log.find("refusing")
+
+
+def test_output_contains_no_secret(controlled):
+    daemon, one, two = controlled()
+    assert_responds(daemon.udp)
+    output = daemon.ctl("status") + daemon.ctl("stats")
+    output += daemon.ctl("status", "--json")
+    output += daemon.ctl("stats", "--prometheus")
+    daemon.rewrite([one, two], [wire.Key(wire.GOLDEN_KEY.name, b"n" * 32)],
+                   control_socket=True)
+    output += daemon.ctl("reload")
+    assert "secret changed" in output
+    for secret in (wire.GOLDEN_KEY.secret, one.key.secret, b"n" * 32):
+        assert base64.b64encode(secret).decode()[:20] not in output
+        assert secret.hex()[:32] not in output

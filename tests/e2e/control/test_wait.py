@@ -1,0 +1,55 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl wait, with scripted targets."""
+import subprocess
+
+import pytest
+
+import fake
+import mux
+from client import TIMEOUT_S
+from control_client import add, refused_waits, zones
+from daemon_util import wait_for
+
+pytestmark = pytest.mark.asan
+
+
+def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
+    daemon = synced(pair)
+    assert [z["state"] for z in zones(daemon, 0).values()] == ["in sync"] * 2
+    add(pair[0].address[1], pair[0].key, "x" * 50)
+    daemon.ctl("wait", "--timeout", "1", status=1)
+    wait_for(lambda: zones(daemon)["mem-2"]["state"] == "conflict", "conflict")
+    zone = zones(daemon, 1)["mem-2"]
+    assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
+    text = daemon.ctl("-v", status=1)
+    assert zone["reason"] in " ".join(text.replace("\\\n", "").split())
+    assert max(map(len, text.splitlines())) <= 80
+    assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
+        in daemon.ctl("stats", "--prometheus")
+    assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
+
+
+def test_wait_blocks_until_targets_are_in_sync(start, targets):
+    """Responses received before the wait command do not satisfy it."""
+    one, = targets("one")
+    port = fake.free_port()
+    daemon = start([one, dict(fake.closed("two").config(),
+                              address=f"127.0.0.1:{port}")],
+                   control_socket=True)
+    assert daemon.ctl("wait", "one") == ""
+    assert "timeout" in daemon.ctl("wait", "--timeout", "1", status=1)
+    with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "wait"]) as ctl:
+        with pytest.raises(subprocess.TimeoutExpired):
+            ctl.wait(1)
+        with fake.FakeTarget("two", port=port):
+            assert ctl.wait(TIMEOUT_S) == 0
+    one.own_default = fake.drop
+    daemon.ctl("wait", "--timeout", "1", "one", status=1)
+    assert "no such target" in daemon.ctl("wait", "three", status=3)
+
+
+def test_wait_commands_cannot_block_a_reload(start, targets, stack):
+    daemon = start(targets("one"), control_socket=True)
+    assert refused_waits(daemon, stack, 2) \
+        == {"too many concurrent wait commands\n"}
+    daemon.ctl("reload")

@@ -1,0 +1,96 @@
+# SPDX-License-Identifier: ISC
+"""An update that a real server rejects affects no other, and no health."""
+import dns.rdata
+import pytest
+
+from client import Tcp, Udp
+from daemon_util import wait_for
+from forwarding_rig import KEYS, add, each_mode, query, rcode, send, target
+from servers import FORWARD, HOST, Bind, Knot, PowerDNS
+
+
+@pytest.mark.parametrize("kind", [Bind, Knot])
+def test_update_of_a_removed_zone_leaves_targets_up(site_of, kind):
+    site, old = site_of(kind), "old.example."
+
+    def serve(*zones):
+        for server in site.servers:
+            with server.stopped():
+                server.zones = zones
+    serve(FORWARD, old)
+    site.start()
+    assert send(site.port, add("host", zone=old)) == "NOERROR"
+    serve(FORWARD)
+    for port in site.ports:
+        with Tcp((HOST, port)) as client:
+            wait_for(lambda: rcode(client.exchange(
+                add("host", zone=old).to_wire())) == "NOTAUTH", "no NOTAUTH")
+    site.daemon.ctl("wait")
+    site.daemon.ctl("status")
+
+
+def malformed_update():
+    """A CSYNC record without RDATA, a type that ddns-mux does not parse."""
+    message = add()
+    message.add("csync", 300, dns.rdata.GenericRdata(1, 62, b""))
+    return message
+
+
+@pytest.mark.parametrize("transport", ["auto", "udp"])
+@pytest.mark.parametrize("kind", [Bind, Knot])
+def test_malformed_record_gets_formerr(site_of, kind, transport):
+    """These servers do not sign that response."""
+    site = site_of(kind)
+    site.start(groups=[target(s, transport=transport) for s in site.targets],
+               keys=[key.config(types=["default", "CSYNC"]) for key in KEYS])
+    for port in site.ports:
+        with Udp((HOST, port)) as client:
+            response = client.exchange(malformed_update().to_wire())
+            assert response and rcode(response) == "FORMERR"
+        assert send(port, add("host")) == "NOERROR"  # ends "failing"
+    site.daemon.wait_log("returned FORMERR")
+    site.assert_like_control()
+
+
+def invalid_updates():
+    for record in (("mail", 300, "MX", "10 nowhere"),
+                   ("bad_name", 300, "A", "192.0.2.1"),
+                   ("host", 300, "CNAME", "elsewhere"),
+                   ("private", 300, "TYPE65280", r"\# 1 00"),
+                   ("host.example.com.", 300, "A", "192.0.2.1")):
+        message = add()
+        message.add(*record)
+        yield message
+    message = add()
+    for i in range(101):  # one more than BIND allows
+        message.add("many", 300, "A", f"192.0.2.{i}")
+    yield message
+    yield add("host", zone=f"sub.{FORWARD}")
+
+
+@each_mode
+@pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
+def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
+    site = site_of(kind).start(sync)
+    for i, message in enumerate(invalid_updates()):
+        results = []
+        for port in site.ports:
+            assert send(port, add("host", f"h{i}")) == "NOERROR"
+            with Tcp((HOST, port)) as client:
+                results.append(rcode(client.exchange(message.to_wire())))
+        assert results[0] == results[1], message
+    site.assert_like_control()
+
+
+@pytest.mark.parametrize("transport", ["auto", "udp"])
+@pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
+def test_requests_for_unknown_zones_change_no_health(site_of, kind, transport):
+    site = site_of(kind)
+    site.start(groups=[target(s, transport=transport) for s in site.targets])
+    for port in site.ports:
+        with Udp((HOST, port)) as client:
+            for message, want in ((query("example.com."), "REFUSED"),
+                                  (add("h", zone="example.com."), "NOTAUTH")):
+                assert rcode(client.exchange(message.to_wire(), 4)) == want
+        assert send(port, add("host"), "udp") == "NOERROR"
+    site.assert_like_control()

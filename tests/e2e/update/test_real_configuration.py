@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: ISC
+"""Forms of the configuration that must reach real servers: names, views and key
+files."""
+import base64
+import contextlib
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+from pathlib import Path
+
+import pytest
+
+import mux
+import needs
+from client import TIMEOUT_S, Tcp
+from forwarding_rig import (KEY, KEYS, add, each_mode, query, rcode, records,
+                            send, target)
+from mux import muxctl
+from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
+                     key_text, random_key, unconfined, zone_file)
+from wire import Key
+
+
+@needs.ptrace  # to find the daemon, which has no PID file
+def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
+    """Five settings, no option, and a user who may write nowhere."""
+    site = site_of(PowerDNS)
+    directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
+    directory.chmod(0o755)
+    file = mux.write_secret(directory / "mux.conf", mux.settings_text({
+        "listen_udp": f"{HOST}:{site.port}",
+        "listen_tcp": f"{HOST}:{site.port}",
+        "require_confirmation": "all", "incoming_tsig": KEY.config(),
+        "targets": [target(server) for server in site.targets]}))
+    shutil.chown(file, "nobody")
+    program = shutil.copy(mux.BINARY, directory)
+    subprocess.run([program, file], user="nobody", check=True,
+                   timeout=TIMEOUT_S)
+    try:
+        for by in ("udp", "tcp"):
+            for port in site.ports:
+                assert send(port, add(by), by) == "NOERROR"
+    finally:
+        for link in Path("/proc").glob("[0-9]*/exe"):
+            with contextlib.suppress(OSError):
+                if os.readlink(link) == program:
+                    os.kill(int(link.parent.name), signal.SIGTERM)
+    for server in site.targets:
+        assert records(server) == records(site.control)
+
+
+@pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
+def test_zones_of_a_target_may_name_a_parent_domain(site_of, kind):
+    site = site_of(kind)
+    site.start(groups=[target(s, zones=["org"]) for s in site.targets])
+    for port in site.ports:
+        with Tcp((HOST, port)) as client:
+            message = add("host", zone="org.").to_wire()
+            assert rcode(client.exchange(message)) == "NOTAUTH"
+        assert send(port, add("host")) == "NOERROR"  # ends "failing"
+    site.assert_like_control()
+
+
+def test_commands_accept_an_address_as_a_name(site_of):
+    site = site_of(PowerDNS)
+    names = [f"{HOST}:{site.targets[0].port}",
+             f"[::ffff:{HOST}]:{site.targets[1].port}"]
+    daemon = site.start(True, [target(server, address=name) for server, name
+                               in zip(site.targets, names)]).daemon
+    status = json.loads(daemon.ctl("status", "--json"))
+    assert [t["name"] for t in status["targets"]] == names
+    for name in names:
+        daemon.ctl("probe", name, FORWARD)
+        for command in ("disable", "enable", "wait"):
+            daemon.ctl(command, name)
+    for words in (["sync", FORWARD, "--from", names[1], "--yes"],
+                  ["compare", FORWARD, *names]):
+        muxctl("-f", daemon.file, *words, timeout=TIMEOUT_S)
+
+
+class BindWithViews(Bind):
+    """A view for each key; the last one also accepts unsigned queries."""
+
+    def configure(self):
+        text = self.TEMPLATE.format(dir=self.dir, host=HOST, port=self.port)
+        for key in self.keys:
+            (self.dir / key.name).write_text(zone_file(FORWARD))
+            match = "any" if key is self.keys[-1] else f"key {key.name}"
+            text += self.KEY.format(**key_text(key)) + f"""
+                view {key.name} {{ match-clients {{ {match}; }};
+                    zone {FORWARD} {{ type primary; file "{key.name}";
+                        allow-update {{ key {key.name}; }}; }}; }};\n"""
+        (self.dir / "named.conf").write_text(text)
+
+
+@each_mode
+def test_keys_select_views_at_one_address(stack, start, tmp_path, sync):
+    keys = [random_key("internal."), random_key("external.")]
+    server = stack.enter_context(BindWithViews(tmp_path, keys, [FORWARD]))
+    daemon = start([target(server, name=key.name, tsig=key.config())
+                    for key in keys], KEYS, control_socket=True,
+                   sync_zones=[FORWARD] * sync)
+    daemon.ctl("wait")
+    assert send(daemon.tcp[1], add("both")) == "NOERROR"
+    assert send(server.port, add("direct", key=keys[0])) == "NOERROR"
+    for host, second in (("both", "NOERROR"), ("direct", "NXDOMAIN")):
+        assert [send(server.port, query(f"{host}.{FORWARD}", "A", key))
+                for key in keys] == ["NOERROR", second]
+
+
+@pytest.mark.parametrize("syntax", ["bind", "dhcpd", "keymgr"])
+def test_named_key_is_read_from_a_file_of_several(stack, start, tmp_path,
+                                                  syntax):
+    """The files are written by the servers' own tools. That of ISC dhcpd is
+    BIND's without the semicolon after each key."""
+    def output(program, *args):
+        return subprocess.check_output(
+            [unconfined(find_program(program), tmp_path), *args], text=True)
+    names = ("front.", "back.")
+    text = "".join(
+        output("keymgr", "-t", name, "hmac-sha384") if syntax == "keymgr"
+        else output("tsig-keygen", "-a", "hmac-sha384", name) for name in names)
+    front, back = (
+        Key(name, base64.b64decode(secret), "hmac-sha384") for name, secret
+        in zip(names, re.findall(r'secret:? "?([^"\n]+)', text)))
+    if syntax == "dhcpd":
+        text = text.replace("};", "}")
+    file = str(mux.write_secret(tmp_path / "keys", text))
+    server = stack.enter_context(Knot(tmp_path / "knot", [back]))
+    daemon = start([target(server, tsig={"name": back.name, "key_file": file})],
+                   [{"name": front.name, "key_file": file}])
+    assert send(daemon.tcp[1], add("host", key=front)) == "NOERROR"

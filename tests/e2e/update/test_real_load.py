@@ -1,0 +1,136 @@
+# SPDX-License-Identifier: ISC
+"""Large and concurrent updates of real servers, with the default limits."""
+import contextlib
+import subprocess
+from pathlib import Path
+
+import dns.message
+import pytest
+
+import needs
+from client import Tcp
+from forwarding_rig import (KEY, SLOW_MS, add, each_mode, frozen, hosts, query,
+                            rcode, records, send, target)
+from servers import FORWARD, HOST, Bind, Knot, PowerDNS, find_program, key_text
+
+
+class LargePowerDNS(PowerDNS):
+    def add_zone(self, db, zone):
+        super().add_zone(db, zone)
+        db.executemany(
+            "INSERT INTO records (domain_id, name, type, content, ttl, auth)"
+            " VALUES (1, ?, 'A', '192.0.2.2', 300, 1)",
+            [(f"{host}.{zone[:-1]}",) for host in hosts(10000)])
+
+
+@each_mode
+@pytest.mark.slow
+def test_fifty_hosts_are_added_to_a_large_powerdns_zone(site_of, sync):
+    site = site_of(LargePowerDNS)
+    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
+    message = add()
+    for host in hosts(50):
+        message.replace(host, 300, "A", "192.0.2.3")
+    for port in site.ports:
+        assert send(port, message) == "NOERROR"
+    site.assert_like_control()
+
+
+@each_mode
+@pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
+def test_one_update_changes_three_hundred_ttls(site_of, kind, sync):
+    """As octoDNS sends it: 600 records. One host is new, because Knot 3.5
+    ignores an update that changes only TTLs."""
+    site = site_of(kind)
+    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
+    message = add("new")
+    for host in hosts(300):
+        message.replace(host, 600, "A", "192.0.2.1")
+    for port in site.ports:
+        assert send(port, add(*hosts(300))) == "NOERROR"
+        assert send(port, message) == "NOERROR"
+    site.assert_like_control()
+
+
+@pytest.mark.parametrize("workers", [1, 2])
+def test_largest_update_is_applied(site_of, workers):
+    site = site_of(Knot).start(workers=workers)
+    for port in site.ports:
+        assert send(port, add(*hosts(3000))) == "NOERROR"
+    site.assert_like_control()
+
+
+TOFU = """
+terraform {{
+  required_providers {{
+    dns = {{ source = "registry.terraform.io/hashicorp/dns" }}
+  }}
+}}
+provider "dns" {{
+  update {{
+    server = "{host}"
+    port = {port}
+    transport = "tcp"
+    timeout = "30s"
+    key_name = "{name}."
+    key_algorithm = "{algorithm}"
+    key_secret = "{secret}"
+  }}
+}}
+resource "dns_a_record_set" "host" {{
+  count = 100
+  zone = "example.org."
+  name = "h${{count.index}}"
+  addresses = ["192.0.2.1"]
+}}
+"""
+
+
+@needs.tofu
+@pytest.mark.parametrize("parallelism, sync",
+                         [(10, False), (20, False), (20, True)])
+@pytest.mark.large_package
+def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
+    site = site_of(PowerDNS).start(sync)
+    tofu = Path(find_program("tofu"))
+    for port in site.ports:
+        directory = tmp_path / str(port)
+        directory.mkdir()
+        (directory / "main.tf").write_text(
+            TOFU.format(host=HOST, port=port, **key_text(KEY)))
+        for command in (
+                ["init", f"-plugin-dir={tofu.parent.parent / 'plugins'}"],
+                ["apply", "-auto-approve", f"-parallelism={parallelism}"]):
+            subprocess.run([tofu, *command, "-no-color"], cwd=directory,
+                           stdout=subprocess.DEVNULL, timeout=120, check=True)
+    assert len(records(site.control)) == 101
+    site.assert_like_control()
+
+
+@pytest.mark.parametrize("connections, depth", [(100, 1), (100, 4), (30, 16)])
+@pytest.mark.parametrize("what", ["update", "query", "unsigned-query"])
+def test_burst_of_connections_is_served(site_of, what, connections, depth):
+    """All connections are open before the first one sends, and all send before
+    a server responds."""
+    make = {"update": add, "query": lambda _: query(),
+            "unsigned-query": lambda _: dns.message.make_query(FORWARD, "SOA")}
+    site = site_of(Knot).start()
+    messages = [make[what](h).to_wire() for h in hosts(connections * depth)]
+    for port in site.ports:
+        with contextlib.ExitStack() as stack:
+            clients = [stack.enter_context(Tcp((HOST, port)))
+                       for _ in range(connections)] * depth
+            with frozen(site.servers):
+                for client, message in zip(clients, messages):
+                    client.send(message)
+            assert {rcode(c.receive()) for c in clients} == {"NOERROR"}
+    site.assert_like_control()
+
+
+def test_one_connection_serves_many_messages(site_of):
+    site = site_of(Knot).start()
+    messages = [add(host).to_wire() for host in hosts(1100)]
+    for port in site.ports:
+        with Tcp((HOST, port)) as client:
+            assert set(map(rcode, client.pipeline(messages))) == {"NOERROR"}
+    site.assert_like_control()
