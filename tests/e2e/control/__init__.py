@@ -1,2 +1,2 @@
 # SPDX-License-Identifier: ISC
-"""The control socket."""
+"""The control socket, and the commands that the daemon carries out."""

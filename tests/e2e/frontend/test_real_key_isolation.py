@@ -287,7 +287,7 @@ FIRST, *REST = itertools.product(["pdns", "bind", "knot"], ["synced", "plain"],
 def test_kea_is_unaffected_by_the_load_of_another_key(
         launch, start, stack, tmp_path, kind, zones, load):
     """On a busy host Kea's timeout can expire without any flood, so a few
-    leases may fail. test_key_shares.py tests the mechanism without timing."""
+    leases may fail. test_key_limits.py tests the mechanism without timing."""
     settings = dict(sync_zones=[FORWARD, REVERSE4, OTHER]) if (
         zones == "synced") else {}
     daemon = start([launch(kind).as_target(f"{kind}-{n}") for n in (1, 2)],
