@@ -7,8 +7,8 @@
 #include <stdlib.h>
 
 #include "lib/base/base64.h"
+#include "lib/forward/resolve.h"
 #include "lib/net/sock.h"
-#include "lib/target/resolve.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/export_format.h"
 #include "muxctl/secret_file.h"

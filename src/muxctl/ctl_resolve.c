@@ -2,8 +2,8 @@
 #include "muxctl/ctl_resolve.h"
 
 #include "lib/base/mono.h"
+#include "lib/forward/resolve.h"
 #include "lib/net/sock.h"
-#include "lib/target/resolve.h"
 
 #define CONNECT_TIMEOUT_US 2000000
 

@@ -6,7 +6,7 @@
 #ifndef MUXCTL_CTL_RESOLVE_H
 #define MUXCTL_CTL_RESOLVE_H
 
-#include "lib/target/addr_table.h"
+#include "lib/forward/addr_table.h"
 
 /*
  * Returns the targets' addresses, or NULL if out of memory. Of several for one

@@ -1,15 +1,15 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Blocking exchanges with one target through the daemon's own client
- * (lib/target/target.h). Unlike a session (sync/io/session.h), they use the
+ * (lib/forward/target.h). Unlike a session (sync/io/session.h), they use the
  * target's configured transport, and report why a response is invalid. Threads:
  * one, besides that of the target.
  */
 #ifndef MUXCTL_PROBE_CLIENT_H
 #define MUXCTL_PROBE_CLIENT_H
 
-#include "lib/target/probe.h"
-#include "lib/target/target.h"
+#include "lib/forward/probe.h"
+#include "lib/forward/target.h"
 
 /* A target, and its last response. */
 struct probe_client {

@@ -9,8 +9,8 @@
 
 #include "lib/dns/dns.h"
 #include "fuzz.h"
+#include "lib/forward/forward.h"
 #include "lib/request/query_rewrite.h"
-#include "lib/target/forward.h"
 
 const char fuzz_target_name[] = "response";
 

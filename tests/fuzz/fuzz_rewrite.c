@@ -8,8 +8,8 @@
 
 #include "lib/dns/dns.h"
 #include "fuzz.h"
+#include "lib/forward/forward.h"
 #include "lib/request/route.h"
-#include "lib/target/forward.h"
 #include "worker/frontend/verify.h"
 
 const char fuzz_target_name[] = "rewrite";

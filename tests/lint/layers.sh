@@ -32,8 +32,8 @@ allow lib/conf 'lib/(dns|base)'
 allow lib/counters 'lib/(conf|dns|base)'
 allow lib/os 'lib/(conf|net|dns|base)'
 allow lib/request 'lib/(counters|conf|dns|base)'
-lib='lib/(target|request|counters|conf|net|dns|base)'
-allow lib/target "$lib"
+lib='lib/(forward|request|counters|conf|net|dns|base)'
+allow lib/forward "$lib"
 allow sync/rules "$lib"
 allow sync/io sync/rules "$lib"
 below="sync/(io|rules) $lib"
@@ -117,8 +117,8 @@ allocating='malloc|calloc|realloc|free|qsort'
 comparison='sync/rules/(diff|edit|merge|name_sums|plan)'
 pure='(lib/dns|lib/request|sync/rules)/.*|sync/io/batch'
 pure="$pure|lib/counters/(counters|histogram|problem)"
-pure="$pure|lib/target/(aggregate|forward|group|group_limit|pending)"
-pure="$pure|lib/target/(probe|signing|window|xfr_in)"
+pure="$pure|lib/forward/(aggregate|forward|group|group_limit|pending)"
+pure="$pure|lib/forward/(probe|signing|window|xfr_in)"
 pure="$pure|worker/frontend/(rate_limit|replay|report|verify)"
 pure="$pure|worker/proxy/xfr_out"
 pure="$pure|worker/update/(fanout|order)|worker/pass/(floor_cache|schedule)"

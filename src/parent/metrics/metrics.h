@@ -12,7 +12,7 @@
 
 #include "lib/conf/conf.h"
 #include "lib/counters/counters.h"
-#include "lib/target/signing.h"
+#include "lib/forward/signing.h"
 
 /* A synced zone on one target: a sanitised copy of its struct sync_status. */
 struct metrics_zone {

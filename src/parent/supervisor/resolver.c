@@ -10,11 +10,11 @@
 #include "lib/base/compat.h"
 #include "lib/base/log.h"
 #include "lib/base/mono.h"
+#include "lib/forward/resolve.h"
 #include "lib/net/sock.h"
 #include "lib/os/detach.h"
 #include "lib/os/privs.h"
 #include "lib/os/signals.h"
-#include "lib/target/resolve.h"
 
 /* Between the lookups of one target. This is also the time in which a new
  * address must respond, before the next one is tried. */

@@ -13,8 +13,8 @@
 #include <stdatomic.h>
 
 #include "lib/base/compat.h"
-#include "lib/target/addr_table.h"
-#include "lib/target/forward.h"
+#include "lib/forward/addr_table.h"
+#include "lib/forward/forward.h"
 #include "sync/rules/diff.h"
 
 /* The size of an error text in bytes, including the NUL. */

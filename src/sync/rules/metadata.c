@@ -240,7 +240,7 @@ metadata_add_permission_check(struct builder *builder, const struct name *zone)
 /*
  * These requests count as having prerequisites. Otherwise the NXDOMAIN for a
  * name without a stamp, and the NXRRSET of a failed guard, would be classified
- * as refusals (lib/target/aggregate.h).
+ * as refusals (lib/forward/aggregate.h).
  */
 static const struct request own_request = {
     .forms.prereqs = PREREQ_OTHER, .is_internal = true};

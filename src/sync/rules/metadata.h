@@ -13,8 +13,8 @@
 #define SYNC_RULES_METADATA_H
 
 #include "lib/dns/builder.h"
+#include "lib/forward/probe.h"
 #include "lib/request/request.h"
-#include "lib/target/probe.h"
 #include "sync/rules/marker.h"
 
 /* The HASH label of a name: the first 120 bits of the SHA-256 of its canonical

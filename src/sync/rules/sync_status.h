@@ -25,7 +25,7 @@
 #include <stdatomic.h>
 
 #include "lib/conf/conf.h"
-#include "lib/target/signing.h"
+#include "lib/forward/signing.h"
 #include "sync/rules/marker.h"
 
 #define SYNC_REASON_SIZE 768

@@ -10,7 +10,7 @@
 #define WORKER_PASS_SYNC_H
 
 #include "lib/counters/problem.h"
-#include "lib/target/addr_table.h"
+#include "lib/forward/addr_table.h"
 #include "sync/rules/sync_status.h"
 #include "worker/pass/floor_cache.h"
 

@@ -14,7 +14,7 @@
 #ifndef WORKER_PROXY_QUERY_PROXY_H
 #define WORKER_PROXY_QUERY_PROXY_H
 
-#include "lib/target/target.h"
+#include "lib/forward/target.h"
 #include "sync/rules/sync_status.h"
 #include "worker/frontend/frontend.h"
 #include "worker/proxy/xfr_proxy.h"

@@ -11,11 +11,11 @@
 #include "lib/base/sbuf.h"
 #include "lib/base/thread.h"
 #include "lib/dns/text.h"
+#include "lib/forward/xfr_in.h"
 #include "lib/net/sock.h"
 #include "lib/net/stream.h"
 #include "lib/net/wakeup.h"
 #include "lib/request/response.h"
-#include "lib/target/xfr_in.h"
 #include "worker/proxy/xfr_out.h"
 
 #define CONNECT_TIMEOUT_US 1000000

@@ -12,8 +12,8 @@
 #define WORKER_PROXY_XFR_PROXY_H
 
 #include "lib/conf/conf.h"
+#include "lib/forward/addr_table.h"
 #include "lib/request/request.h"
-#include "lib/target/addr_table.h"
 
 #define XFR_PROXY_THREADS 4 /* per worker */
 

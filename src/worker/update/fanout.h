@@ -8,8 +8,8 @@
 #ifndef WORKER_UPDATE_FANOUT_H
 #define WORKER_UPDATE_FANOUT_H
 
+#include "lib/forward/aggregate.h"
 #include "lib/request/request.h"
-#include "lib/target/aggregate.h"
 
 /* If require_confirmation is a number above 1 and has been met, the other
  * targets are awaited until this long after sent_us. */

@@ -20,7 +20,7 @@
 #ifndef WORKER_UPDATE_HANDOFF_H
 #define WORKER_UPDATE_HANDOFF_H
 
-#include "lib/target/target.h"
+#include "lib/forward/target.h"
 #include "sync/rules/txn.h"
 #include "worker/pass/sync.h"
 

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The requests that an update causes at one target: builds them, submits them
- * as jobs (lib/target/target.h), and stores the results of reads. updater.c
+ * as jobs (lib/forward/target.h), and stores the results of reads. updater.c
  * decides when. A target works off its requests in order, so each client key
  * may have only acl_max_records() records in flight there, plus those of the
  * request that reaches this limit. Times are those of mono_us().

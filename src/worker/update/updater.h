@@ -20,7 +20,7 @@
 #ifndef WORKER_UPDATE_UPDATER_H
 #define WORKER_UPDATE_UPDATER_H
 
-#include "lib/target/target.h"
+#include "lib/forward/target.h"
 #include "sync/rules/stamp_cache.h"
 #include "worker/pass/sync.h"
 #include "worker/update/fanout.h"

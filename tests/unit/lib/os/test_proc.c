@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "check.h"
+#include "lib/forward/target_internal.h"
 #include "lib/os/signals.h"
-#include "lib/target/target_internal.h"
 
 /* More than a pipe's capacity in bytes. */
 #define STORM 100000

@@ -2,7 +2,7 @@
 /* Tests the rewriting of proxied queries and their responses. */
 #include "lib/request/query_rewrite.h"
 
-#include "lib/target/forward.h"
+#include "lib/forward/forward.h"
 #include "mux_build.h"
 
 #define ID "1234"

@@ -5,7 +5,7 @@
  */
 #include "lib/dns/hmac.h"
 
-#include "lib/target/forward.h"
+#include "lib/forward/forward.h"
 #include "worker/frontend/verify.h"
 #include "conf_build.h"
 #include "mux_build.h"

@@ -16,7 +16,7 @@
 
 #include "lib/base/compat.h"
 #include "lib/dns/dns.h"
-#include "lib/target/forward.h"
+#include "lib/forward/forward.h"
 #include "worker/frontend/verify.h"
 
 static struct hmac *client_hmacs[64];

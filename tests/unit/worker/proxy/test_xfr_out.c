@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests worker/proxy/xfr_out by reading its messages with lib/target/xfr_in. */
+/* Tests worker/proxy/xfr_out by reading its messages with xfr_in. */
 #include "worker/proxy/xfr_out.h"
 
-#include "lib/target/xfr_in.h"
+#include "lib/forward/xfr_in.h"
 #include "mux_build.h"
 
 #define APEX "076578616d706c65047465737400"

@@ -1,0 +1,261 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/forward/probe.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/dns/dns.h"
+#include "lib/dns/text.h"
+
+#define APEX_POINTER (0xc000 | DNS_HEADER_LEN)
+
+void
+probe_build(struct probe *probe, enum probe_kind kind, const struct name *zone)
+{
+	bool is_update = kind == PROBE_UPDATE;
+	unsigned opcode = is_update ? OPCODE_UPDATE : OPCODE_QUERY;
+	struct wr writer;
+
+	memset(probe, 0, sizeof(*probe));
+	wr_init(&writer, probe->data, sizeof(probe->data));
+	wr_u16(&writer, 0);
+	wr_u16(&writer, DNS_OPCODE_FLAGS(opcode));
+	wr_u16(&writer, 1);
+	wr_u16(&writer, is_update ? 1 : 0);
+	wr_u32(&writer, 0);
+	name_write(&writer, zone);
+	wr_u16(&writer, TYPE_SOA);
+	wr_u16(&writer, CLASS_IN);
+	if (is_update) {
+		wr_u16(&writer, APEX_POINTER);
+		wr_u16(&writer, TYPE_ANY);
+		wr_u16(&writer, CLASS_ANY);
+		wr_u32(&writer, 0);
+		wr_u16(&writer, 0);
+	}
+	probe->req.data = probe->data;
+	probe->req.len = writer.pos;
+	probe->req.is_internal = true;
+	(void)msg_parse(probe->data, writer.pos, &probe->req.msg);
+	/* Also set for a query, so that NXDOMAIN is a valid response. */
+	probe->req.forms.prereqs = PREREQ_NAME_IN_USE;
+}
+
+void
+probe_store_result(struct probe_step *step, const struct outcome *outcome,
+    const struct forward_response *received, int64_t offset_s)
+{
+	memset(step, 0, sizeof(*step));
+	step->is_done = true;
+	step->ms = outcome->ms;
+	if (outcome->class == OUTCOME_FAILED)
+		step->cause = outcome->cause;
+	if (received == NULL)
+		return;
+	step->has_response = true;
+	step->is_authenticated = received->is_authenticated;
+	step->has_records = received->has_records;
+	step->has_clock =
+	    received->is_authenticated && received->target_time != 0;
+	step->rcode = (uint8_t)received->rcode;
+	step->error = (uint16_t)received->error;
+	step->offset_s = step->has_clock ? offset_s : 0;
+}
+
+bool
+probe_is_fatal(const struct probe_step *step)
+{
+	return !step->has_response && step->cause != TSTAT_NO_CAUSE;
+}
+
+bool
+probe_is_tsig_error(const struct probe_step *step)
+{
+	return step->cause == TSTAT_WRONG_MAC ||
+	       (step->rcode == RCODE_NOTAUTH && step->cause != TSTAT_NO_CAUSE);
+}
+
+bool
+probe_is_valid(const struct probe_step *step)
+{
+	return step->is_authenticated && step->cause == TSTAT_NO_CAUSE;
+}
+
+static bool
+has_rcode(const struct probe_step *step, unsigned rcode)
+{
+	return step->has_response && step->rcode == rcode;
+}
+
+/* Returns whether the response is an unsigned NOTAUTH without a TSIG error. */
+static bool
+is_bare_notauth(const struct probe_step *step)
+{
+	return has_rcode(step, RCODE_NOTAUTH) &&
+	       step->cause == TSTAT_UNSIGNED && step->error == TSIG_ERROR_NONE;
+}
+
+static bool
+is_clock_skew(const struct probe_step *step)
+{
+	return counters_target_has(step->cause, TCAUSE_CLOCK);
+}
+
+static const char *
+clock_text(const struct probe_step *step, char buf[PROBE_TEXT_MAX])
+{
+	int64_t n = step->offset_s;
+
+	snprintf(buf, PROBE_TEXT_MAX,
+	    "clock skew of %" PRId64 " s: the server's clock is %s ours",
+	    n < 0 ? -n : n, n < 0 ? "behind" : "ahead of");
+	return buf;
+}
+
+/* The cause is untrusted input and may name a counter that has no message. */
+static const char *
+cause_text(const struct probe_step *step)
+{
+	const char *message =
+	    counters_target_message((enum target_counter)step->cause);
+
+	return message != NULL ? message : "no valid response";
+}
+
+const char *
+probe_no_response_text(const struct probe_step *step)
+{
+	switch (step->cause) {
+	case TSTAT_UNREACHABLE:
+	case TSTAT_CONNECT_FAILED:
+		return "unreachable; check that the server is running";
+	case TSTAT_TIMEOUT:
+		return "timeout; check the network path to the server";
+	default:
+		return cause_text(step);
+	}
+}
+
+/* Explains a failed update when the TSIG key is known to work. */
+static const char *
+update_text(
+    const struct probe_step *step, bool is_served, char buf[PROBE_TEXT_MAX])
+{
+	if (!step->has_response)
+		snprintf(buf, PROBE_TEXT_MAX,
+		    "responds to queries but not to updates: %s",
+		    probe_no_response_text(step));
+	else if (!is_served || has_rcode(step, RCODE_NOTZONE) ||
+		 (has_rcode(step, RCODE_NOTAUTH) && probe_is_valid(step)))
+		return "zone not served as primary";
+	else if (has_rcode(step, RCODE_REFUSED) ||
+		 has_rcode(step, RCODE_NOTAUTH))
+		return "updates refused; check the server's update policy";
+	else if (has_rcode(step, RCODE_NOTIMP))
+		return "updates refused (NOTIMP)";
+	else if (has_rcode(step, RCODE_NOERROR))
+		snprintf(buf, PROBE_TEXT_MAX,
+		    "invalid response to an update: %s", cause_text(step));
+	else
+		snprintf(buf, PROBE_TEXT_MAX,
+		    "update failed with %s; see the server's log",
+		    rcode_text(step->rcode));
+	return buf;
+}
+
+/* Infers a likely cause from unauthenticated responses. For an unknown zone,
+ * Knot returns REFUSED to the query and NOTAUTH to the update. For an unknown
+ * key, Knot 3.4 returns NOTAUTH to both, without a TSIG record. For any TSIG
+ * failure, PowerDNS returns NOTAUTH to the query and REFUSED to the update. */
+static const char *
+unauthenticated_text(const struct probe_step *query,
+    const struct probe_step *update, char buf[PROBE_TEXT_MAX])
+{
+	const struct probe_step *step = query->has_response ? query : update;
+	unsigned error = query->error != 0 ? query->error : update->error;
+
+	if (error == TSIG_ERROR_BADKEY ||
+	    (is_bare_notauth(query) && is_bare_notauth(update)))
+		return "unknown key; install it on the server";
+	if (error == TSIG_ERROR_BADSIG || step->cause == TSTAT_WRONG_MAC)
+		return "wrong secret; compare it with the server's key";
+	if (step->cause != TSTAT_UNSIGNED)
+		return cause_text(step);
+	if (has_rcode(update, RCODE_NOTAUTH))
+		return "zone not served (unsigned)";
+	if (has_rcode(query, RCODE_NOTAUTH) && has_rcode(update, RCODE_REFUSED))
+		return "our key is rejected; see the server's log";
+	snprintf(buf, PROBE_TEXT_MAX,
+	    "unsigned response (%s); see the server's log",
+	    rcode_text(step->rcode));
+	return buf;
+}
+
+static bool
+has_invalid_stamp(const struct probe_result *result)
+{
+	const struct probe_step *step = &result->steps[PROBE_STAMP];
+
+	return step->has_response && !probe_is_valid(step);
+}
+
+static bool
+is_applied(const struct probe_step *step)
+{
+	return probe_is_valid(step) && step->rcode == RCODE_NOERROR;
+}
+
+bool
+probe_has_failed_write(const struct probe_step steps[PROBE_STEPS])
+{
+	return (steps[PROBE_WRITE].is_done &&
+		   !is_applied(&steps[PROBE_WRITE])) ||
+	       (steps[PROBE_ERASE].is_done && !is_applied(&steps[PROBE_ERASE]));
+}
+
+bool
+probe_is_ok(const struct probe_result *result)
+{
+	return is_applied(&result->steps[PROBE_UPDATE]) &&
+	       !has_invalid_stamp(result) &&
+	       !probe_has_failed_write(result->steps);
+}
+
+bool
+probe_is_refused(const struct probe_result *result)
+{
+	const struct probe_step *step = &result->steps[PROBE_UPDATE];
+
+	return probe_is_valid(step) && step->rcode == RCODE_REFUSED;
+}
+
+const char *
+probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
+{
+	const struct probe_step *query = &result->steps[PROBE_QUERY];
+	const struct probe_step *update = &result->steps[PROBE_UPDATE];
+
+	if (!query->is_done)
+		return "no zone is known yet; specify one";
+	if (probe_is_ok(result))
+		return "OK: updates are accepted";
+	if (probe_has_failed_write(result->steps))
+		return "cannot store updates; check the server's free disk "
+		       "space";
+	if (has_invalid_stamp(result))
+		return "queries for bookkeeping records fail; run "
+		       "\"ddns-muxctl probe\"";
+	if (query->has_response && !update->is_done)
+		return "zone not served";
+	if (is_clock_skew(update))
+		return clock_text(update, buf);
+	if (is_clock_skew(query))
+		return clock_text(query, buf);
+	if (!query->has_response && !update->has_response)
+		return probe_no_response_text(update->is_done ? update : query);
+	if (probe_is_valid(query) || probe_is_valid(update))
+		return update_text(
+		    update, query->has_records || probe_is_valid(update), buf);
+	return unauthenticated_text(query, update, buf);
+}

@@ -1,0 +1,228 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/forward/zone_health.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/request/route.h"
+
+static const struct name root = {.len = 1};
+
+/* Returns the sets of zones in the configuration one by one, and then NULL. */
+static const struct zone_set *
+configured_set(const struct conf *conf, size_t index)
+{
+	if (index < conf->nclients)
+		return &conf->clients[index].zones;
+	index -= conf->nclients;
+	if (index < conf->ntargets)
+		return &conf->targets[index].zones;
+	return index == conf->ntargets ? &conf->sync_zones : NULL;
+}
+
+/* Fills names with all configured names and the root, in sorted order. Returns
+ * false if out of memory. */
+static bool
+collect_names(const struct conf *conf, struct zone_set *names)
+{
+	const struct zone_set *set;
+	size_t i, k, total = 1;
+
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++)
+		total += set->count;
+	names->names = calloc(total, sizeof(*names->names));
+	if (names->names == NULL)
+		return false;
+	names->names[names->count++] = root;
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
+		for (k = 0; k < set->count; k++)
+			names->names[names->count++] = set->names[k];
+	}
+	zone_set_sort(names);
+	return true;
+}
+
+static struct zone_health *
+append(struct zone_health_table *table, struct name name, target_set targets)
+{
+	struct zone_health *zone = &table->zones[table->count];
+
+	name_lower(&name);
+	*zone = (struct zone_health){.name = name,
+	    .is_synced = conf_is_synced(table->conf, &name),
+	    .targets = targets,
+	    .steps = &table->steps[table->count * table->conf->ntargets]};
+	if (zone->is_synced)
+		zone->present = targets;
+	table->count++;
+	return zone;
+}
+
+static void
+append_configured(struct zone_health_table *table, const struct zone_set *names,
+    size_t worker)
+{
+	const struct conf *conf = table->conf;
+	target_set named = TARGETS_EMPTY;
+	size_t i;
+
+	for (i = 0; i < names->count; i++) {
+		if (!name_is_root(&names->names[i]))
+			named |= conf_zone_targets(conf, &names->names[i]);
+	}
+	for (i = 0; i < names->count; i++) {
+		const struct name *name = &names->names[i];
+		target_set targets = conf_zone_targets(conf, name);
+
+		if (name_is_root(name) && !conf_is_synced(conf, name))
+			targets = targets_without(targets, named);
+		if (!targets_is_empty(targets) &&
+		    route_shard(name, conf->workers) == worker)
+			(void)append(table, *name, targets);
+	}
+	table->nconfigured = table->count;
+}
+
+bool
+zone_health_init(
+    struct zone_health_table *table, const struct conf *conf, size_t worker)
+{
+	struct zone_set names = {.count = 0};
+	size_t capacity;
+	bool ok;
+
+	*table = (struct zone_health_table){.conf = conf};
+	if (!collect_names(conf, &names))
+		return false;
+	capacity = names.count + ZONE_HEALTH_LEARNED_MAX;
+	table->zones = calloc(capacity, sizeof(*table->zones));
+	table->steps = calloc(capacity, conf->ntargets * sizeof(*table->steps));
+	ok = table->zones != NULL && table->steps != NULL;
+	if (ok)
+		append_configured(table, &names, worker);
+	free(names.names);
+	return ok;
+}
+
+void
+zone_health_free(struct zone_health_table *table)
+{
+	free(table->zones);
+	free(table->steps);
+}
+
+void
+zone_health_reset(struct zone_health_table *table)
+{
+	size_t i;
+
+	table->count = 0;
+	for (i = 0; i < table->nconfigured; i++)
+		(void)append(
+		    table, table->zones[i].name, table->zones[i].targets);
+}
+
+static int
+compare_to_zone(const void *name, const void *element)
+{
+	const struct zone_health *zone = element;
+
+	return name_cmp(name, &zone->name);
+}
+
+struct zone_health *
+zone_health_find(const struct zone_health_table *table, const struct name *name)
+{
+	struct name lower = *name;
+	struct zone_health *zone;
+	size_t i;
+
+	name_lower(&lower);
+	zone = bsearch(&lower, table->zones, table->nconfigured, sizeof(*zone),
+	    compare_to_zone);
+	for (i = table->nconfigured; zone == NULL && i < table->count; i++) {
+		if (compare_to_zone(&lower, &table->zones[i]) == 0)
+			zone = &table->zones[i];
+	}
+	return zone;
+}
+
+struct zone_health *
+zone_health_add(struct zone_health_table *table, const struct name *name)
+{
+	struct zone_health *zone = zone_health_find(table, name);
+
+	if (zone != NULL ||
+	    table->count - table->nconfigured == ZONE_HEALTH_LEARNED_MAX)
+		return zone;
+	return append(table, *name, conf_zone_targets(table->conf, name));
+}
+
+/* Adds a target to a set, or removes it. Returns whether that is a change. */
+static bool
+assign(target_set *set, size_t target, bool is_member)
+{
+	if (targets_contain(*set, target) == is_member)
+		return false;
+	if (is_member)
+		targets_add(set, target);
+	else
+		targets_remove(set, target);
+	return true;
+}
+
+bool
+zone_health_store(struct zone_health *zone, const struct probe_result *probe)
+{
+	const struct probe_step *query = &probe->steps[PROBE_QUERY];
+	const struct probe_step *update = &probe->steps[PROBE_UPDATE];
+	bool is_ok = probe_is_ok(probe);
+	bool is_present = is_ok || query->has_records;
+	/* Knot 3.4 responds alike to an update with an unknown key, and to one
+	 * of an unknown zone. Only the query tells them apart. */
+	bool rejects_key = !is_ok && probe_is_tsig_error(query);
+	bool is_absent = !is_present && !rejects_key &&
+			 (!update->is_done || update->rcode == RCODE_NOTAUTH);
+	size_t t = probe->target;
+	bool has_changed = assign(&zone->absent, t, is_absent);
+
+	has_changed |= assign(&zone->refusing, t, !is_ok && !is_absent);
+	has_changed |= assign(&zone->rejecting_key, t, rejects_key);
+	if (is_present || is_absent)
+		has_changed |= assign(&zone->present, t, is_present);
+	memcpy(zone->steps[t], probe->steps, sizeof(probe->steps));
+
+	/* These follow from the code above, whatever the probe contains. */
+	assert(!targets_overlap(zone->absent, zone->present));
+	assert(!targets_overlap(zone->absent, zone->refusing));
+	assert(targets_contain_all(zone->refusing, zone->rejecting_key));
+	return has_changed;
+}
+
+struct probe_result
+zone_health_probe(const struct zone_health *zone, size_t target)
+{
+	struct probe_result probe = {.target = (uint32_t)target,
+	    .zone = zone->name,
+	    .is_synced = zone->is_synced};
+
+	memcpy(probe.steps, zone->steps[target], sizeof(probe.steps));
+	return probe;
+}
+
+bool
+zone_health_is_domain(const struct zone_health *zone)
+{
+	if (zone->is_synced || !targets_is_empty(zone->present))
+		return false;
+	return !targets_is_empty(zone->absent) || name_is_root(&zone->name);
+}
+
+target_set
+zone_health_failing(const struct zone_health *zone)
+{
+	if (zone_health_is_domain(zone))
+		return zone->refusing;
+	return zone->refusing | zone->absent;
+}
