@@ -24,7 +24,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#define FRAME_SIZE 512
+#define REPORT_SIZE 512
 #define WALL_MIN_S 1000000000 /* in 2001; above any uptime */
 #define WORKER_MSG_SIZE 40 /* sizeof(struct worker_msg) */
 
@@ -39,9 +39,9 @@ struct control {
 	_Atomic uint32_t crash_len;
 	uint8_t crash_data[60]; /* a worker aborts if a MAC covers this */
 	_Atomic uint32_t line_len;
-	uint8_t line[4096]; /* sent once, with a frame */
+	uint8_t line[4096]; /* sent once, with a report */
 	_Atomic uint32_t
-	    line_fd; /* 0: the log socket; UINT32_MAX: frames' pipe */
+	    line_fd; /* 0: the log socket; UINT32_MAX: reports' pipe */
 	_Atomic uint32_t line_ms; /* repeat the line for this long */
 	_Atomic uint32_t must_stall; /* before reading the parent's message */
 	_Atomic uint32_t has_stalled;
@@ -276,7 +276,7 @@ write(int fd, const void *buf, size_t len)
 	uint32_t n;
 
 	NEXT(write);
-	if (len == FRAME_SIZE && is_worker() &&
+	if (len == REPORT_SIZE && is_worker() &&
 	    (n = atomic_exchange(&control->line_len, 0)) != 0)
 		send_line(n, fd);
 	return next(fd, buf, len);

@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 HERE = pathlib.Path(__file__).resolve().parent
-FRAME_PIPE = 0xffffffff  # an fd for send_line(): the pipe of the statistics
+REPORT_PIPE = 0xffffffff  # an fd for send_line(): the pipe of the statistics
 CALLS = ("accept", "connect", "send", "sendmsg", "malloc", "socket")
 
 
@@ -37,7 +37,7 @@ class Control(ctypes.Structure):
         self.crash_len = len(octets)
 
     def send_line(self, octets, fd=0, repeat_ms=0):
-        """Makes one worker send a raw log line with its next frame, to its log
+        """Makes one worker send a raw log line with its next report, to its log
         socket or to fd. line_ms returns to 0 when it has stopped repeating."""
         self.line_fd, self.line_ms = fd, repeat_ms
         self._line[:len(octets)] = octets

@@ -18,7 +18,7 @@ from client import Tcp
 from daemon_util import assert_responds, wait_for
 from mux import NO_DEADLINE
 from namespace import free_port
-from shim import FRAME_PIPE
+from shim import REPORT_PIPE
 
 
 def pipe_ends(pid, flag):
@@ -160,7 +160,7 @@ def test_log_flood_of_a_worker_is_bounded(start, targets, shim, kind, fd):
     assert size < LOG_BURST + LOG_RATE * (time.monotonic() - started)
 
 
-def health_frame(state):
+def health_report(state):
     """A REPORT_HEALTH (src/worker/frontend/report.h) for the first target."""
     return struct.pack("=III", 2, 0, state).ljust(512, b"\0")
 
@@ -168,8 +168,8 @@ def health_frame(state):
 def test_outages_that_a_worker_reports_count_as_its_log(start, targets, shim):
     """The parent stops logging them once the worker's volume is used up."""
     daemon = start(targets("one"), popen=shim.popen, control_socket=True)
-    up, down = health_frame(0), health_frame(2)
-    shim.send_line((down + up) * 3 + down, FRAME_PIPE, repeat_ms=9000)
+    up, down = health_report(0), health_report(2)
+    shim.send_line((down + up) * 3 + down, REPORT_PIPE, repeat_ms=9000)
     wait_for(lambda: "\nddns_mux_log_dropped_total 0\n" not in
              daemon.ctl("stats", "--prometheus"), "all lines are logged")
     assert daemon.log.find("target one: down") and not daemon.log.find("killed")
