@@ -11,8 +11,13 @@ import urllib.request
 
 import containerfile
 import mux
+import needs
 import servers
 from daemon_util import wait_for
+
+pytestmark = needs.condition(
+    containerfile.ROOTS.exists(),
+    'no images: "sh tests/check.sh image" builds and tests them')
 
 MANUAL = (mux.ROOT / "doc/ddns-mux.8").read_text().split(".Sh CONTAINERS")[1]
 CONF, COMMANDS = re.findall(r"(?s)\.Bd -literal.*?\n(.*?)\.Ed", MANUAL)[:2]
