@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Helpers for tests of the daemon and its processes."""
 import collections
+import concurrent.futures
 import contextlib
 import os
 import re
@@ -12,7 +13,7 @@ import mux
 import wire
 from client import TIMEOUT_S, Udp
 from expect import SIGNED, check
-from namespace import free_port
+from namespace import MOUNTS, free_port, private_dev, run_unshared
 from wire import address, golden, sign
 
 POLL_S = 0.01
@@ -128,3 +129,21 @@ class Syslog:
     def close(self):
         self.sock.close()
         os.unlink("/dev/log")
+
+
+def syslog_of(action, directory):
+    """Calls action with a private /dev, which is built below directory. Returns
+    the lines that its processes have sent to syslog."""
+    def body():
+        (directory / "dev").mkdir(exist_ok=True)
+        private_dev(directory / "dev")
+        with contextlib.closing(Syslog()) as syslog, \
+                concurrent.futures.ThreadPoolExecutor(1) as pool:
+            lines = pool.submit(lambda: list(iter(
+                lambda: syslog.sock.recv(4096).decode(), "end")))
+            try:
+                action()
+            finally:
+                syslog.sock.sendto(b"end", "/dev/log")
+            return lines.result()
+    return run_unshared(MOUNTS, body)

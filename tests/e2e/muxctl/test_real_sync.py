@@ -11,9 +11,8 @@ import subprocess
 import pytest
 
 import mux
-import namespace
 from client import TIMEOUT_S
-from daemon_util import Syslog, wait_for
+from daemon_util import syslog_of, wait_for
 from mux import muxctl
 from servers import Bind, Knot, PowerDNS, random_key, send_update
 from sync_rig import data, stamp_owner, version
@@ -153,18 +152,7 @@ def test_manual_edits_are_resolved(make_site, source, is_synced):
 
 def audited(site, directory, *words):
     """Runs sync from pdns, and returns what it sends to syslog."""
-    def body():
-        namespace.private_dev(directory)
-        with contextlib.closing(Syslog()) as syslog, \
-                concurrent.futures.ThreadPoolExecutor(1) as pool:
-            lines = pool.submit(lambda: list(iter(
-                lambda: syslog.sock.recv(4096).decode(), "end")))
-            try:
-                site.sync("pdns", *words, status=None)
-            finally:
-                syslog.sock.sendto(b"end", "/dev/log")
-            return lines.result()
-    return namespace.run_unshared(namespace.MOUNTS, body)
+    return syslog_of(lambda: site.sync("pdns", *words, status=None), directory)
 
 
 def test_changes_are_audited(make_site, tmp_path):
