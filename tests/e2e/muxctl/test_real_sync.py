@@ -296,6 +296,15 @@ def test_nothing_is_written_without_confirmation(make_site):
     assert site.everything() == before
 
 
+def test_source_of_an_unsynced_zone_shows_no_progress(make_site):
+    """It needs no stamps, so there is nothing to write to it."""
+    site = make_site(("pdns", "bind"), is_synced=False)
+    site.edit("bind", "add a 60 TXT manual")
+    with site.at_prompt("pdns") as shown:
+        pass
+    assert b"bind: 1 of 1 names" in shown and b"pdns:" not in shown
+
+
 def test_update_after_the_comparison_survives(make_site):
     site = make_site()
     site.edit("bind", "add a 60 TXT manual", "add b 60 TXT manual")
