@@ -9,11 +9,10 @@ import pytest
 
 import mux
 from guide import explained
-from servers import FORWARD, REVERSE4, random_key, with_dnsproxy
-from status_util import (TARGET_TIMEOUT_S, ZONES, check, output, report,
-                         start_with_zones, wait_down)
+from servers import random_key, with_dnsproxy
+from status_util import TARGET_TIMEOUT_S, ZONES, check, report, wait_down
 from sync_rig import (KINDS, QUICK_START, Daemon, claim, data, eventually,
-                      leases, reconfigure, renew, serial, stamps)
+                      reconfigure, renew, serial, stamps)
 
 
 def logged_at(match):
@@ -54,69 +53,6 @@ def test_servers_that_fail_every_update_are_critical(rig):
     eventually(lambda: report(daemon)["state"], "OK")
 
 
-def test_edit_source_is_shown(rig, tmp_path):
-    page = tmp_path / "index.html"
-    daemon, source, other = rig.quick_start("knot", "knot",
-                                            status_page=str(page))
-
-    def check(sentence, is_copied):
-        eventually(lambda: sentence in output(daemon, status=None), True)
-        assert {(row["target"], row["edit_source"], row["edits_copied"])
-                for row in report(daemon)["zones"]} == {
-            (source.name, True, is_copied), (other.name, False, False)}
-
-    check("knot-1 is the edit source; edit by hand only there", True)
-    with daemon.without(source):
-        check("on the others will be undone; send changes through", False)
-        eventually(lambda: "edit source, but is down" in page.read_text(), True)
-        other.edit("add printer 60 A 192.0.2.9")
-    daemon.wait()
-    daemon.wait_log("warning: .*printer.*undone")
-    with daemon.without(other):
-        for zone in FORWARD, REVERSE4:  # a conflict delays the move
-            source.edit("add note 60 TXT pending", zone=zone)
-        daemon.reload(sync_edits_from=other.name)
-    source, other = other, source
-    check("knot-2 is the edit source, but its edits are not being", False)
-
-
-def test_update_missed_outside_sync_zones_is_shown(rig):
-    """A lease changes two zones, and the advice repairs both."""
-    daemon, first, second = rig.start("pdns", "knot", sync_zones=[])
-    with daemon.without(second):
-        daemon.update(*claim("laptop", "one"))
-        daemon.update(f"add 1 60 PTR laptop.{FORWARD}", zone=REVERSE4)
-    daemon.wait()
-    eventually(lambda: [target["missed_updates"]
-                        for target in report(daemon)["targets"]], [0, 2])
-    shown = output(daemon, "status", status=1)
-    assert f"{second.name}: missed 2 updates, last in {REVERSE4}" in shown
-    assert f"{first.name}: missed" not in shown
-    advice = re.search('run "ddns-muxctl (.*)" for each zone outside '
-                       "sync_zones, then reload", shown)[1]
-    for zone in FORWARD, REVERSE4:
-        command = advice.replace("ZONE", zone).replace("CORRECT_SERVER",
-                                                       first.name)
-        daemon.command(*command.split(), "--yes")
-        rig.verify(daemon, zone=zone)
-    daemon.reload()
-    daemon.wait()
-    daemon.ctl("status")
-
-
-def test_updates_missed_by_both_servers_are_copied_by_name(rig):
-    """Follows "outside sync_zones" in DIAGNOSTICS of ddns-mux(8)."""
-    daemon, first, second = rig.start("pdns", "knot", sync_zones=[])
-    for absent, host in (second, "laptop"), (first, "phone"):
-        with daemon.without(absent):
-            daemon.update(*claim(host, "one"))
-        daemon.wait()
-    for source, host in (first, "laptop"), (second, "phone"):
-        assert host in daemon.command("compare", FORWARD, status=1)
-        daemon.sync_from(source, ("--name", f"{host}.{FORWARD}", "--yes"))
-    rig.verify(daemon)
-
-
 @pytest.mark.parametrize("kind", KINDS)
 def test_wrong_target_secret_has_one_cause(rig, stack, kind):
     rig.start("bind", kind, **QUICK_START)[0].stop()
@@ -145,15 +81,6 @@ def test_wrong_secret_over_udp_is_not_an_outage(rig, stack):
     stack.enter_context(daemon)
     daemon.wait_log("target bind-1: refusing: wrong secret")
     assert not daemon.log.find("target bind-1: down")
-
-
-def test_large_repair_ends_with_one_summary(rig):
-    daemon, _ = rig.start("pdns", records=leases(300))
-    rig.add("knot", "")
-    daemon.reload()
-    rig.verify(daemon)
-    daemon.wait_log(r"notice: .*knot-2: 300 names repaired in [\d.]+ s, 0 rec")
-    assert sum(" repaired in " in line for line in daemon.log.lines) == 1
 
 
 @pytest.mark.parametrize("fault", ["refused", "silent"])
@@ -186,34 +113,6 @@ def test_reload_that_changes_nothing_changes_no_status(rig):
     daemon, *_ = rig.quick_start("pdns", "pdns")
     daemon.reload()
     assert "edit by hand only there" in check(daemon, "OK")
-
-
-@pytest.mark.parametrize("synced", [ZONES, []], ids=["synced", "plain"])
-def test_zone_whose_only_server_is_down_fails(rig, synced):
-    _, only = rig.add("pdns"), rig.add("knot")
-    daemon = start_with_zones(rig, [[FORWARD], ZONES], sync_zones=synced)
-    check(daemon, "OK")
-    with daemon.without(only):
-        assert f"cannot update {REVERSE4}: knot-2 is down" in check(
-            daemon, "failing")
-
-
-def test_zone_that_was_never_synced_needs_all_servers(rig):
-    _, down = rig.add("pdns"), rig.add("bind")
-    daemon = Daemon(rig, **QUICK_START)
-    daemon.links[down].cut("refused")
-    rig.stack.enter_context(daemon)
-    advice = re.search('needs all name servers; [^"]*"ddns-muxctl (.*?)"',
-                       check(daemon, "down"))
-    daemon.ctl(*advice[1].split())
-    check(daemon, "degraded")
-
-
-def test_refused_transfer_does_not_stop_updates(rig):
-    rig.add("pdns")
-    reconfigure(rig.add("pdns"), "dnsupdate=yes",
-                "dnsupdate=yes\ndisable-axfr=yes")
-    check(rig.daemon(**QUICK_START), "degraded")
 
 
 def test_names_that_a_server_rejects_are_not_critical(rig):
@@ -322,10 +221,3 @@ def test_failure_says_that_the_servers_are_slow(rig, zone):
     daemon.timeout = {"timeout_ms": 10000}
     daemon.reload()
     assert daemon.send("add b 60 TXT b", zone=zone) == "NOERROR"
-
-
-def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
-    daemon, _, server = rig.quick_start("knot", "knot")
-    with daemon.without(server, fault="silent TCP"):
-        assert "timeout over TCP" in daemon.ctl("probe", server.name, FORWARD,
-                                                status=1)

@@ -3,7 +3,6 @@
 real servers, see test_real_probe.py."""
 import json
 import re
-import socket
 import struct
 
 import pytest
@@ -12,8 +11,7 @@ import fake
 import kea_updates
 import needs
 import wire
-from fake import (by_transport, clock_ahead, custom_reply, drop, healthy, ok,
-                  unsigned)
+from fake import by_transport, clock_ahead, custom_reply, drop, ok, unsigned
 from wire import NOTAUTH, REFUSED
 
 pytestmark = pytest.mark.tsan
@@ -145,31 +143,3 @@ def test_probe_waits_until_an_update_is_served(synced, pair, stale_responses,
         return pair[0].serve(r)
     pair[0].default = lag
     daemon.ctl("probe", "mem-1", kea_updates.FORWARD, status=status)
-
-
-@needs.raw_sockets
-def test_forged_icmp_error_only_triggers_a_probe(start, targets):
-    """An off-path attacker can cause only a retransmission."""
-    def forge(r):
-        # Wait for both the poll and the probe. A send() that is still to come
-        # would consume the error, and ddns-mux would just repeat that call.
-        if len(r.target.own) < 2:
-            return
-        r.target.own_default = healthy
-        udp = struct.pack(">4H", r.peer[1], r.target.port, 8, 0)
-        ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 28, 0, 0, 64, 17, 0,
-                         *[bytes([127, 0, 0, 1])] * 2)
-        total = 0x0303 + sum(struct.unpack(">14H", ip + udp))
-        total = (total & 0xffff) + (total >> 16)
-        total = (total & 0xffff) + (total >> 16)
-        with socket.socket(socket.AF_INET, socket.SOCK_RAW,
-                           socket.IPPROTO_ICMP) as raw:
-            raw.sendto(struct.pack(">BBHI", 3, 3, 0xffff - total, 0)
-                       + ip + udp, ("127.0.0.1", 0))
-    one, = targets("one")
-    one.own_default = forge
-    daemon = start([one.config(transport="udp", zones=[wire.ZONE])],
-                   control_socket=True)
-    daemon.wait_log("target one .*target unreachable")
-    daemon.ctl("wait")
-    assert not any("one: down" in line for line in daemon.log.lines)

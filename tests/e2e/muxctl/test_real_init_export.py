@@ -344,22 +344,3 @@ def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
         assert site.lease(name=name, address=lease) == "ADD_SUCCEEDED"
         assert holds(server, name, kind) == [lease]
         assert holds(server, "-x", lease) == [name]
-
-
-@pytest.mark.parametrize("names", [("pdns-1", "pdns-2"), ("pdns-2", "pdns-1")])
-def test_probe_warns_of_a_partly_signed_zone(empty_site, names):
-    site = empty_site
-    signed, unsigned = map(site.host, names)
-    for host in signed, unsigned:
-        host.write("/etc/powerdns/pdns.d/dnssec.conf", "gsqlite3-dnssec=yes\n")
-    signed.run("pdnsutil secure-zone example.org")
-    site.follow("README 1")
-    site.follow("README 2")
-    assert re.findall(r"(\S+): OK.*signed on (\S+), but not on (\S+);",
-                      site.kea.run("ddns-muxctl probe")) == [
-                          ("example.org.", *names)]
-    unsigned.write("/root/key", signed.run(
-        "pdnsutil export-zone-key example.org 1 2>/dev/null"))
-    unsigned.run("pdnsutil import-zone-key example.org key active ksk")
-    unsigned.restart("pdns")
-    assert "signed on" not in site.kea.run("ddns-muxctl probe")

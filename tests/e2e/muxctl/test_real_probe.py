@@ -275,3 +275,29 @@ def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
     assert all(without_metadata(s.axfr()) == before for s in servers)
     assert not re.search("conflict:|removed:|failed|warning: zone",
                          "\n".join(daemon.log.lines))
+
+
+def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
+    daemon, _, server = rig.quick_start("knot", "knot")
+    with daemon.without(server, fault="silent TCP"):
+        assert "timeout over TCP" in daemon.ctl("probe", server.name, FORWARD,
+                                                status=1)
+
+
+@pytest.mark.parametrize("names", [("pdns-1", "pdns-2"), ("pdns-2", "pdns-1")])
+def test_probe_warns_of_a_partly_signed_zone(empty_site, names):
+    site = empty_site
+    signed, unsigned = map(site.host, names)
+    for host in signed, unsigned:
+        host.write("/etc/powerdns/pdns.d/dnssec.conf", "gsqlite3-dnssec=yes\n")
+    signed.run("pdnsutil secure-zone example.org")
+    site.follow("README 1")
+    site.follow("README 2")
+    assert re.findall(r"(\S+): OK.*signed on (\S+), but not on (\S+);",
+                      site.kea.run("ddns-muxctl probe")) == [
+                          ("example.org.", *names)]
+    unsigned.write("/root/key", signed.run(
+        "pdnsutil export-zone-key example.org 1 2>/dev/null"))
+    unsigned.run("pdnsutil import-zone-key example.org key active ksk")
+    unsigned.restart("pdns")
+    assert "signed on" not in site.kea.run("ddns-muxctl probe")

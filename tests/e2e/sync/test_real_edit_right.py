@@ -2,12 +2,11 @@
 """Which real server has the right to edit: the source loses it with its data,
 or to another source (doc/design/SYNC.md 2, rule 7)."""
 import copy
-import functools
 import subprocess
 
 import pytest
 
-from servers import FORWARD, REVERSE4
+from servers import FORWARD
 from sync_cases import (LEASES, NO_RIGHT, assert_edits_are_replicated,
                         load_zone, status_text)
 from sync_rig import (DAY_S, HOUR_S, KINDS, QUICK_START, STATIC, Daemon, claim,
@@ -50,20 +49,6 @@ def test_copies_that_differ_when_the_setting_is_added_are_kept(rig, is_marked):
 
 
 # The setting
-
-
-def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):
-    partial, full, other = (rig.add("knot") for _ in range(3))
-    partial.as_target = functools.partial(partial.as_target, zones=[FORWARD])
-    daemon, *_ = rig.start(**QUICK_START,
-                           sync_edits_from=[partial.name, full.name])
-    rig.edit(partial, "add printer 60 A 192.0.2.9")
-    rig.edit(full, f"add 9 60 PTR printer.{FORWARD}", zone=REVERSE4)
-    full.edit("add stray 60 A 192.0.2.1")
-    other.edit(f"add 1 60 PTR stray.{FORWARD}", zone=REVERSE4)
-    rig.verify(daemon)
-    for server in full, other:
-        assert data(server, REVERSE4) == data(rig.control, REVERSE4)
 
 
 def test_reload_removes_the_source(rig):

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """sync_edits_from: edits by hand on one real server reach the others
 (doc/design/SYNC.md 2, rule 6)."""
+import functools
 import re
 
 import dns.rdata
@@ -12,6 +13,20 @@ from servers import FORWARD, REVERSE4, Updater
 from sync_cases import host_names
 from sync_rig import (KEY, QUICK_START, STATIC, claim, data, eventually,
                       release, renew, serial, stamp_owner)
+
+
+def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):
+    partial, full, other = (rig.add("knot") for _ in range(3))
+    partial.as_target = functools.partial(partial.as_target, zones=[FORWARD])
+    daemon, *_ = rig.start(**QUICK_START,
+                           sync_edits_from=[partial.name, full.name])
+    rig.edit(partial, "add printer 60 A 192.0.2.9")
+    rig.edit(full, f"add 9 60 PTR printer.{FORWARD}", zone=REVERSE4)
+    full.edit("add stray 60 A 192.0.2.1")
+    other.edit(f"add 1 60 PTR stray.{FORWARD}", zone=REVERSE4)
+    rig.verify(daemon)
+    for server in full, other:
+        assert data(server, REVERSE4) == data(rig.control, REVERSE4)
 
 
 # Tools. Each replaces an RRset, or deletes it if there are no rdatas.

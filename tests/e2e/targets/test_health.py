@@ -1,16 +1,19 @@
 # SPDX-License-Identifier: ISC
 """Targets that are down or refuse updates, and the effect on clients."""
+import socket
+import struct
 import time
 
 import pytest
 
 import fake
 import kea_updates
+import needs
 import wire
 from bad_responses import bad_mac
 from daemon_util import update, wait_for
 from expect import SIGNED, check
-from fake import FakeTarget, custom_reply, drop, ok, rcode, unsigned
+from fake import FakeTarget, custom_reply, drop, healthy, ok, rcode, unsigned
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
 from scripted_sync import name
 from target_util import AVAILABLE, DOWN, UP, always, count, full_backlog, send
@@ -21,6 +24,35 @@ def wait_forwarded(daemon, client, label):
     """Sends updates until the target applies one."""
     wait_for(lambda: f"{label}=NOERROR" in send(daemon, client),
              f"{label} gets no updates")
+
+
+@pytest.mark.tsan
+@needs.raw_sockets
+def test_forged_icmp_error_only_triggers_a_probe(start, targets):
+    """An off-path attacker can cause only a retransmission."""
+    def forge(r):
+        # Wait for both the poll and the probe. A send() that is still to come
+        # would consume the error, and ddns-mux would just repeat that call.
+        if len(r.target.own) < 2:
+            return
+        r.target.own_default = healthy
+        udp = struct.pack(">4H", r.peer[1], r.target.port, 8, 0)
+        ip = struct.pack(">BBHHHBBH4s4s", 0x45, 0, 28, 0, 0, 64, 17, 0,
+                         *[bytes([127, 0, 0, 1])] * 2)
+        total = 0x0303 + sum(struct.unpack(">14H", ip + udp))
+        total = (total & 0xffff) + (total >> 16)
+        total = (total & 0xffff) + (total >> 16)
+        with socket.socket(socket.AF_INET, socket.SOCK_RAW,
+                           socket.IPPROTO_ICMP) as raw:
+            raw.sendto(struct.pack(">BBHI", 3, 3, 0xffff - total, 0)
+                       + ip + udp, ("127.0.0.1", 0))
+    one, = targets("one")
+    one.own_default = forge
+    daemon = start([one.config(transport="udp", zones=[wire.ZONE])],
+                   control_socket=True)
+    daemon.wait_log("target one .*target unreachable")
+    daemon.ctl("wait")
+    assert not any("one: down" in line for line in daemon.log.lines)
 
 
 # A target that is down gets no updates, and no client waits for it

@@ -1,0 +1,72 @@
+# SPDX-License-Identifier: ISC
+"""The status of a zone on real servers: its edit source, faults and repairs."""
+import re
+
+import pytest
+
+from servers import FORWARD, REVERSE4
+from status_util import ZONES, check, output, report, start_with_zones
+from sync_rig import QUICK_START, Daemon, eventually, leases, reconfigure
+
+
+def test_edit_source_is_shown(rig, tmp_path):
+    page = tmp_path / "index.html"
+    daemon, source, other = rig.quick_start("knot", "knot",
+                                            status_page=str(page))
+
+    def check(sentence, is_copied):
+        eventually(lambda: sentence in output(daemon, status=None), True)
+        assert {(row["target"], row["edit_source"], row["edits_copied"])
+                for row in report(daemon)["zones"]} == {
+            (source.name, True, is_copied), (other.name, False, False)}
+
+    check("knot-1 is the edit source; edit by hand only there", True)
+    with daemon.without(source):
+        check("on the others will be undone; send changes through", False)
+        eventually(lambda: "edit source, but is down" in page.read_text(), True)
+        other.edit("add printer 60 A 192.0.2.9")
+    daemon.wait()
+    daemon.wait_log("warning: .*printer.*undone")
+    with daemon.without(other):
+        for zone in FORWARD, REVERSE4:  # a conflict delays the move
+            source.edit("add note 60 TXT pending", zone=zone)
+        daemon.reload(sync_edits_from=other.name)
+    source, other = other, source
+    check("knot-2 is the edit source, but its edits are not being", False)
+
+
+def test_large_repair_ends_with_one_summary(rig):
+    daemon, _ = rig.start("pdns", records=leases(300))
+    rig.add("knot", "")
+    daemon.reload()
+    rig.verify(daemon)
+    daemon.wait_log(r"notice: .*knot-2: 300 names repaired in [\d.]+ s, 0 rec")
+    assert sum(" repaired in " in line for line in daemon.log.lines) == 1
+
+
+@pytest.mark.parametrize("synced", [ZONES, []], ids=["synced", "plain"])
+def test_zone_whose_only_server_is_down_fails(rig, synced):
+    _, only = rig.add("pdns"), rig.add("knot")
+    daemon = start_with_zones(rig, [[FORWARD], ZONES], sync_zones=synced)
+    check(daemon, "OK")
+    with daemon.without(only):
+        assert f"cannot update {REVERSE4}: knot-2 is down" in check(
+            daemon, "failing")
+
+
+def test_zone_that_was_never_synced_needs_all_servers(rig):
+    _, down = rig.add("pdns"), rig.add("bind")
+    daemon = Daemon(rig, **QUICK_START)
+    daemon.links[down].cut("refused")
+    rig.stack.enter_context(daemon)
+    advice = re.search('needs all name servers; [^"]*"ddns-muxctl (.*?)"',
+                       check(daemon, "down"))
+    daemon.ctl(*advice[1].split())
+    check(daemon, "degraded")
+
+
+def test_refused_transfer_does_not_stop_updates(rig):
+    rig.add("pdns")
+    reconfigure(rig.add("pdns"), "dnsupdate=yes",
+                "dnsupdate=yes\ndisable-axfr=yes")
+    check(rig.daemon(**QUICK_START), "degraded")
