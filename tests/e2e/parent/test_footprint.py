@@ -7,14 +7,13 @@ import subprocess
 import pytest
 
 from daemon_util import proc_status
-from mux import BINARY
+from mux import BINARY, has_sanitizer
 
 pytestmark = pytest.mark.asan
 
 
 without_sanitizers = pytest.mark.skipif(
-    bool(re.search(b"__[at]san_init", pathlib.Path(BINARY).read_bytes())),
-    reason="for a build without sanitizers")
+    has_sanitizer(), reason="for a build without sanitizers")
 DIRECT = {"libcrypto", "libconfig", "libbsd", "libc"}
 # On Debian 13, libcrypto loads the two compression libraries.
 ALL_LOADED = DIRECT | {"libmd", "libseccomp", "linux-vdso", "ld-linux-x86-64",

@@ -24,8 +24,7 @@ from fake import Gate
 from mux import NO_DEADLINE, Mux, is_running
 
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
-FEATURES = subprocess.run([mux.BINARY, "-V"], capture_output=True, text=True,
-                          check=True).stdout
+FEATURES = mux.run("-V").stdout if mux.is_built() else ""
 NOT_IN_BUILD = "for a build with another sandbox"
 has_sandbox = pytest.mark.skipif("landlock" not in FEATURES,
                                  reason=NOT_IN_BUILD)
