@@ -24,15 +24,15 @@ compare_zone(struct compare *compare, const struct name *zone)
 	    compare->targets & conf_zone_targets(session->conf, zone));
 	if (targets_count(session->targets) < 2)
 		return;
-	status = differences_find(
-	    session, &diff, conf_max_timeout_us(session->conf));
+	status = differences_find(session, &diff,
+	    conf_max_timeout_us(session->conf));
 	if (compare->is_json) {
 		if (compare->nzones == 0) {
 			json_begin_object(&compare->json, NULL);
 			json_begin_array(&compare->json, "zones");
 		}
-		differences_print_json(
-		    &compare->json, NULL, session, &diff, status);
+		differences_print_json(&compare->json, NULL, session, &diff,
+		    status);
 	} else if (status == ZONE_FAILED) {
 		TARGETS_FOREACH (t, compare->targets)
 			differences_warn(session, t, session->errors[t]);
@@ -96,8 +96,8 @@ cmd_compare_run(struct session *session, char **words, bool is_json)
 	for (; *words != NULL; words++) {
 		target = conf_select_target(session->conf, *words);
 		if (target == NULL)
-			return ctl_client_fail(
-			    *words, "no such target in the configuration");
+			return ctl_client_fail(*words,
+			    "no such target in the configuration");
 		targets_add(&compare.targets,
 		    (size_t)(target - session->conf->targets));
 	}

@@ -171,8 +171,8 @@ find_sources(struct export_job *job)
 	} else {
 		resolve_host(&result, target->host, AF_UNSPEC);
 		for (i = 0; i < result.count; i++) {
-			addr_set_port(
-			    &result.addrs[i], addr_port(&target->addr));
+			addr_set_port(&result.addrs[i],
+			    addr_port(&target->addr));
 			add_source(data, &result.addrs[i]);
 		}
 	}
@@ -225,9 +225,9 @@ reach_remotely(const struct conf_client *client, const struct addr *listener,
 }
 
 static bool
-find_listener(
-    struct export_job *job, bool (*reach)(const struct conf_client *client,
-				const struct addr *listener, struct addr *out))
+find_listener(struct export_job *job,
+    bool (*reach)(const struct conf_client *client, const struct addr *listener,
+	struct addr *out))
 {
 	struct export_data *data = &job->data;
 	size_t i;
@@ -247,8 +247,8 @@ find_listener(
 /* The target or the client */
 
 static bool
-select_target(
-    struct export_job *job, const struct program *program, const char *name)
+select_target(struct export_job *job, const struct program *program,
+    const char *name)
 {
 	if (name == NULL)
 		return fail(program->name, "add the name of a target");
@@ -379,8 +379,8 @@ cmd_export_run(const struct conf *conf, const char *name, const char *subject,
 	bool is_ok;
 
 	if (program == NULL)
-		return ctl_client_fail(
-		    name, "unknown program; use powerdns, bind, knot or kea");
+		return ctl_client_fail(name,
+		    "unknown program; use powerdns, bind, knot or kea");
 	if (secret_file != NULL && !program->is_client)
 		return ctl_client_fail(name, "--secret-file is only for kea");
 	is_ok = program->is_client ? select_client(&job, subject)

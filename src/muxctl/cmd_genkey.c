@@ -85,8 +85,8 @@ cmd_genkey_write(int fd, const char *name, const char *algorithm)
 }
 
 bool
-cmd_genkey_parse_arguments(
-    const char *name, const char *algorithm, char parsed[NAME_TEXT_MAX])
+cmd_genkey_parse_arguments(const char *name, const char *algorithm,
+    char parsed[NAME_TEXT_MAX])
 {
 	if (!cmd_genkey_parse_name(name, parsed)) {
 		fprintf(stderr,

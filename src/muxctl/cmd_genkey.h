@@ -15,8 +15,8 @@
 bool cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX]);
 /* Like cmd_genkey_parse_name(), but also checks the algorithm, which may be
  * NULL. Prints an error and returns false if either is invalid. */
-bool cmd_genkey_parse_arguments(
-    const char *name, const char *algorithm, char parsed[NAME_TEXT_MAX]);
+bool cmd_genkey_parse_arguments(const char *name, const char *algorithm,
+    char parsed[NAME_TEXT_MAX]);
 /* Writes a key file with a new key to fd. The arguments must be valid; a NULL
  * algorithm selects hmac-sha256. Returns false and sets errno on failure. */
 bool cmd_genkey_write(int fd, const char *name, const char *algorithm);

@@ -63,8 +63,8 @@ parse_target(const char *text, struct init_target *target)
 
 	if (name_len == 0 || text[name_len] != '=')
 		return fail(text, "expected NAME=ADDRESS, e.g. ns1=192.0.2.1");
-	snprintf(
-	    target->name, sizeof(target->name), "%.*s", (int)name_len, text);
+	snprintf(target->name, sizeof(target->name), "%.*s", (int)name_len,
+	    text);
 	snprintf(key, sizeof(key), TARGET_KEY_PREFIX "%s", target->name);
 	if (name_len >= sizeof(target->name) ||
 	    !isalnum((unsigned char)text[0]) ||
@@ -182,8 +182,8 @@ create_file(struct init *init, const char *stem, const char *suffix)
 	int fd, len;
 
 	assert(init->ncreated < FILES_MAX);
-	len = snprintf(
-	    path, PATH_MAX, "%.*s%s%s", (int)dir_len, init->file, stem, suffix);
+	len = snprintf(path, PATH_MAX, "%.*s%s%s", (int)dir_len, init->file,
+	    stem, suffix);
 	if (len < 0 || len >= PATH_MAX) {
 		(void)fail(init->file, strerror(ENAMETOOLONG));
 		return -1;
@@ -350,8 +350,8 @@ write_draft(struct init *init)
 	if (buf == NULL)
 		return fail("init", strerror(errno));
 	sbuf_init(&text, buf, size);
-	init_format_conf(
-	    &text, init->zones, &init->client, init->targets, init->ntargets);
+	init_format_conf(&text, init->zones, &init->client, init->targets,
+	    init->ntargets);
 	fd = create_file(init, "ddns-muxctl-init", ".tmp");
 	is_ok = fd != -1 && finish_file(init, fd, setup_text_write(fd, &text));
 	free(buf);

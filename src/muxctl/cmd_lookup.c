@@ -74,8 +74,8 @@ read_history(struct host_lookup *lookup)
 {
 	static const char request[CONTROL_REQUEST_SIZE] = "problems";
 	struct problem_list *list = &lookup->history;
-	FILE *daemon = ctl_client_open(
-	    lookup->session->conf->control_socket, request, TIMEOUT_MS);
+	FILE *daemon = ctl_client_open(lookup->session->conf->control_socket,
+	    request, TIMEOUT_MS);
 	char line[LINE_SIZE];
 
 	if (daemon == NULL)
@@ -121,8 +121,8 @@ query_reverse(struct host_lookup *lookup, const struct addr *address)
 	query_records(lookup, first, make_reverse_name(address));
 	/* A classless delegation uses an alias (RFC 2317 4). */
 	if (first->cname.len > 0)
-		query_records(
-		    lookup, &host->reverses[host->nreverses++], first->cname);
+		query_records(lookup, &host->reverses[host->nreverses++],
+		    first->cname);
 	return &host->reverses[host->nreverses - 1];
 }
 
@@ -193,8 +193,8 @@ query_by_name(struct host_lookup *lookup, const char *operand)
  * record for a host that did not get its name, so a recent failure can show
  * that the PTR record is that of a previous host. */
 static struct name
-find_host_name(
-    const struct host_lookup *lookup, const struct lookup_records *reverse)
+find_host_name(const struct host_lookup *lookup,
+    const struct lookup_records *reverse)
 {
 	size_t i;
 
@@ -256,8 +256,8 @@ find_error(const struct session *session, const struct lookup_records *records,
 }
 
 static void
-print_records(
-    const struct session *session, const struct lookup_records *records)
+print_records(const struct session *session,
+    const struct lookup_records *records)
 {
 	char name[NAME_TEXT_MAX];
 	size_t t, i;
@@ -317,8 +317,8 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 		    age_since(subject->changed_s, age));
 	if (!host->has_history)
 		puts("problems      unknown: no response on control_socket");
-	problem_text_print(
-	    stdout, &host->problems, PROBLEMS_ON_PAGE, print_problem);
+	problem_text_print(stdout, &host->problems, PROBLEMS_ON_PAGE,
+	    print_problem);
 	printf("\n%s.\n", sentence);
 }
 
@@ -401,8 +401,8 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 		return fail(operand, "neither a host name nor an IP address");
 	if (strpbrk(operand, ".:") == NULL &&
 	    cmd_compare_next_zone(session->conf, NULL) == NULL)
-		return fail(
-		    operand, "no zones are configured; give the full name");
+		return fail(operand,
+		    "no zones are configured; give the full name");
 	host->now_s = wall_s();
 	read_history(lookup);
 	session_begin(session, NULL, targets);
@@ -414,8 +414,9 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	select_problems(lookup);
 	host->silent = targets_without(targets, session->targets);
 	subject = lookup_verdict_subject(host);
-	first_silent = targets_first(
-	    host->silent & conf_zone_targets(session->conf, &subject->name));
+	first_silent =
+	    targets_first(host->silent &
+			  conf_zone_targets(session->conf, &subject->name));
 	if (targets_is_empty(subject->authoritative) &&
 	    first_silent != TARGET_NONE) {
 		snprintf(buf, sizeof(buf),

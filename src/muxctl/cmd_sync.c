@@ -102,8 +102,8 @@ remove_invalid(struct run *run, struct repair *repair, struct diff_name *name)
 			    rcode_text((unsigned)rcode));
 		diff_record_read(record, &rr);
 		if (rcode == RCODE_NOERROR || rcode == SESSION_FAILED)
-			audit_change(
-			    repair, &rr, false, rcode == RCODE_NOERROR);
+			audit_change(repair, &rr, false,
+			    rcode == RCODE_NOERROR);
 		if (rcode != RCODE_NOERROR)
 			return;
 		targets_remove(&record->targets, target);
@@ -242,8 +242,8 @@ print_json(const struct run *run, enum differences_status status)
 	TARGETS_FOREACH (t, run->plan.wrong_markers)
 		json_string(&json, NULL, targets[t].name);
 	json_end_array(&json);
-	differences_print_json(
-	    &json, "comparison", run->session, &run->diff, status);
+	differences_print_json(&json, "comparison", run->session, &run->diff,
+	    status);
 	json_end_object(&json);
 	return (int)status;
 }
@@ -315,8 +315,8 @@ attempt(struct run *run, bool may_write)
 		return ZONE_EQUAL;
 	}
 	if (!may_write)
-		(void)ctl_client_fail(
-		    "differences remain", "see \"ddns-muxctl compare\"");
+		(void)ctl_client_fail("differences remain",
+		    "see \"ddns-muxctl compare\"");
 	if (!may_write || !confirm(run))
 		return ZONE_DIFFERENT;
 	write_plan(run);
@@ -370,11 +370,11 @@ sync_zone(struct session *session, const struct name *zone,
 	size_t i;
 
 	if (source == NULL || !conf_serves_zone(session->conf, source, zone))
-		return ctl_client_fail(
-		    options->source, "no such target for this zone");
+		return ctl_client_fail(options->source,
+		    "no such target for this zone");
 	if (options->name != NULL && !parse_name(&run, session->conf))
-		return ctl_client_fail(
-		    options->name, "not a fully qualified name in the zone");
+		return ctl_client_fail(options->name,
+		    "not a fully qualified name in the zone");
 	if (options->name != NULL)
 		run.plan.only_name = &run.hash;
 	run.plan.source = (size_t)(source - session->conf->targets);
@@ -417,8 +417,8 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options,
 			continue;
 		nzones++;
 		if (mode != RUN_CHECK)
-			printf(
-			    "; zone %s\n", name_text(&zones->names[i], text));
+			printf("; zone %s\n",
+			    name_text(&zones->names[i], text));
 		status =
 		    sync_zone(session, &zones->names[i], options, mode, false);
 		worst = status > worst ? status : worst;
@@ -426,8 +426,8 @@ sync_all_zones(struct session *session, const struct cmd_sync_options *options,
 			nverified++;
 	}
 	if (nzones == 0)
-		return ctl_client_fail(
-		    options->source, "it has no synced zone; name a zone");
+		return ctl_client_fail(options->source,
+		    "it has no synced zone; name a zone");
 	if (mode != RUN_CHECK && nverified < nzones)
 		printf("; zones that have failed or still differ: %zu of %zu\n",
 		    nzones - nverified, nzones);

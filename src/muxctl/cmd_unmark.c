@@ -35,8 +35,8 @@ collect(struct session *session, size_t target, const struct record *record,
 	if (!name_is_subdomain(&rr.owner, &marker_owner))
 		return;
 	if (!unmark_parse(session->zone, target, &rr, &found)) {
-		printf(
-		    "%s %s: ", session->conf->targets[target].name, run->zone);
+		printf("%s %s: ", session->conf->targets[target].name,
+		    run->zone);
 		differences_print_rr("keeping an unknown record: ", &rr);
 		return;
 	}
@@ -76,8 +76,9 @@ check_permissions(struct session *session)
 	size_t t;
 
 	TARGETS_FOREACH (t, session->targets) {
-		metadata_add_permission_check(
-		    session_request(session, OPCODE_UPDATE), session->zone);
+		metadata_add_permission_check(session_request(session,
+						  OPCODE_UPDATE),
+		    session->zone);
 		is_allowed &= send_update(session, t);
 	}
 	return is_allowed;
@@ -101,8 +102,8 @@ add_deletion(struct builder *builder, const struct name *zone,
 	if (record->step == UNMARK_MARKERS)
 		metadata_add_marker_deletion(builder, zone, &record->marker);
 	else
-		metadata_add_stamp(
-		    builder, MSG_UPDATE, zone, &record->hash, &no_stamp);
+		metadata_add_stamp(builder, MSG_UPDATE, zone, &record->hash,
+		    &no_stamp);
 }
 
 /* Deletes the records in their order. Returns false at the first failure. */
@@ -190,8 +191,8 @@ unmark_zone(struct session *session, const struct name *zone, bool is_confirmed)
 }
 
 static int
-unmark_zones(
-    struct session *session, const struct zone_set *zones, bool is_confirmed)
+unmark_zones(struct session *session, const struct zone_set *zones,
+    bool is_confirmed)
 {
 	int worst = UNMARK_DONE;
 	size_t i;

@@ -17,7 +17,7 @@ enum cmd_unmark_status { UNMARK_DONE, UNMARK_DECLINED, UNMARK_FAILED };
  * worst enum cmd_unmark_status of the zones. Returns EXIT_CTL_ERROR, after
  * printing an error, if the daemon may be running or there is no usable zone.
  */
-int cmd_unmark_run(
-    struct session *session, const char *zone, bool is_confirmed);
+int cmd_unmark_run(struct session *session, const char *zone,
+    bool is_confirmed);
 
 #endif

@@ -126,8 +126,8 @@ ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
 
 	if (fd == -1)
 		return NULL;
-	if (setsockopt(
-		fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof(timeout)) == -1 ||
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
+		sizeof(timeout)) == -1 ||
 	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) !=
 		CONTROL_REQUEST_SIZE ||
 	    (daemon = fdopen(fd, "r")) == NULL) {

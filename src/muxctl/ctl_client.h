@@ -43,7 +43,7 @@ FILE *ctl_client_open(const char *path,
     const char request[CONTROL_REQUEST_SIZE], unsigned timeout_ms);
 /* Sends a request to the control socket at path, and waits up to 15 s. Ignores
  * the response and any error. */
-void ctl_client_notify(
-    const char *path, const char request[CONTROL_REQUEST_SIZE]);
+void ctl_client_notify(const char *path,
+    const char request[CONTROL_REQUEST_SIZE]);
 
 #endif

@@ -187,8 +187,8 @@ print_group(const struct session *session, const struct diff *diff,
 }
 
 void
-differences_print(
-    const struct session *session, const struct diff *diff, size_t source)
+differences_print(const struct session *session, const struct diff *diff,
+    size_t source)
 {
 	target_set having = TARGETS_EMPTY;
 
@@ -251,8 +251,8 @@ differences_print_json(struct json *json, const char *name,
 			continue;
 		json_begin_object(json, session->conf->targets[t].name);
 		json_uint(json, "names", diff->nnames[t]);
-		json_string(
-		    json, "error", has_error ? session->errors[t] : NULL);
+		json_string(json, "error",
+		    has_error ? session->errors[t] : NULL);
 		json_end_object(json);
 	}
 	json_end_object(json);

@@ -22,11 +22,11 @@ enum differences_status { ZONE_EQUAL, ZONE_DIFFERENT, ZONE_FAILED };
  * ZONE_FAILED, with the cause in session->errors, if any target fails. The
  * caller calls diff_free() in every case.
  */
-enum differences_status differences_find(
-    struct session *session, struct diff *diff, uint64_t settle_us);
+enum differences_status differences_find(struct session *session,
+    struct diff *diff, uint64_t settle_us);
 /* Prints zone, target and text to standard error; nothing if text is empty. */
-void differences_warn(
-    const struct session *session, size_t target, const char *text);
+void differences_warn(const struct session *session, size_t target,
+    const char *text);
 /* Prints prefix and a record in zone-file syntax (RFC 1035 5.1). */
 void differences_print_rr(const char *prefix, const struct rr *rr);
 /*
@@ -34,8 +34,8 @@ void differences_print_rr(const char *prefix, const struct rr *rr);
  * source is TARGET_NONE, prints them as the nsupdate commands that would make
  * the other targets equal to the source.
  */
-void differences_print(
-    const struct session *session, const struct diff *diff, size_t source);
+void differences_print(const struct session *session, const struct diff *diff,
+    size_t source);
 /* Prints the result of differences_find() as a JSON object, even after
  * ZONE_FAILED. name is NULL unless the object is a member of another. */
 void differences_print_json(struct json *json, const char *name,

@@ -27,8 +27,8 @@ export_format_size(const struct export_data *data)
 
 /* Appends the addresses, without scope and port, with separator in between. */
 static void
-add_addrs(
-    struct sbuf *out, const struct export_data *data, const char *separator)
+add_addrs(struct sbuf *out, const struct export_data *data,
+    const char *separator)
 {
 	char text[INET6_ADDRSTRLEN] = "";
 	size_t i;
@@ -79,8 +79,8 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 	add_addrs(out, data, " ");
 	sbuf_add(out, "'\nset --");
 	for (i = 0; i < data->zones.count; i++)
-		add_name(
-		    out, " \\\n  ", &data->zones.names[i], QUOTING_SHELL, "");
+		add_name(out, " \\\n  ", &data->zones.names[i], QUOTING_SHELL,
+		    "");
 	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n}\n",
 	    export_format_powerdns_sh);
 }
@@ -100,8 +100,8 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 	"# Merge these lines into the zones in named.conf:\n"
 
 static void
-add_bind_zone(
-    struct sbuf *out, const struct export_data *data, const struct name *zone)
+add_bind_zone(struct sbuf *out, const struct export_data *data,
+    const struct name *zone)
 {
 	const struct name *key = &data->key->name;
 
@@ -149,8 +149,8 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 
 /* A rule is named after its key, so that an old and a new one can coexist. */
 static void
-add_knot_rule_id(
-    struct sbuf *out, const char *before, const struct conf_tsig *key)
+add_knot_rule_id(struct sbuf *out, const char *before,
+    const struct conf_tsig *key)
 {
 	if (key->is_unsigned)
 		sbuf_addf(out, "%sddns-mux\n", before);
@@ -214,14 +214,15 @@ add_kea_servers(struct sbuf *out, const struct export_data *data)
 		add_addrs(out, data, "");
 		sbuf_addf(out, "\", \"port\": %u }",
 		    (unsigned)addr_port(&data->addrs[0]));
-		covered_ms += KEA_ATTEMPTS * export_format_kea_timeout_ms(
-						 data->client_deadline_ms);
+		covered_ms +=
+		    KEA_ATTEMPTS *
+		    export_format_kea_timeout_ms(data->client_deadline_ms);
 	} while (covered_ms < KEA_OUTAGE_MS);
 }
 
 static void
-add_kea_domains(
-    struct sbuf *out, const struct export_data *data, bool of_reverse)
+add_kea_domains(struct sbuf *out, const struct export_data *data,
+    bool of_reverse)
 {
 	const char *separator = "";
 	size_t i;
@@ -234,8 +235,8 @@ add_kea_domains(
 		sbuf_add(out, separator);
 		add_name(out, "\n    { \"name\": ", &data->zones.names[i],
 		    QUOTING_C, ", ");
-		add_name(
-		    out, "\"key-name\": ", &data->key->name, QUOTING_C, ",\n");
+		add_name(out, "\"key-name\": ", &data->key->name, QUOTING_C,
+		    ",\n");
 		sbuf_add(out, "      \"dns-servers\": [");
 		add_kea_servers(out, data);
 		sbuf_add(out, " ] }");

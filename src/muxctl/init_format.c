@@ -63,8 +63,8 @@ init_format_conf(struct sbuf *out, const struct setup_zones *zones,
 	add_zones(out, zones);
 	sbuf_add(out, "    types = [ " KEA_TYPES " ];\n");
 	if (client->leases_only)
-		sbuf_add(
-		    out, "    leases_only = true; # protects static names\n");
+		sbuf_add(out,
+		    "    leases_only = true; # protects static names\n");
 	sbuf_add(out, "    sources = \"127.0.0.1\"; };\n"
 		      "\n# The name servers, each with its own key.\n"
 		      "targets = (\n");

@@ -26,8 +26,8 @@ add_line(struct record_lines *set, const struct rr *rr)
 	char *c;
 
 	sbuf_init(&line, set->lines[set->count++], RECORDS_TEXT_SIZE);
-	sbuf_addf(
-	    &line, "%u %s ", (unsigned)rr->ttl, type_text(rr->type, type));
+	sbuf_addf(&line, "%u %s ", (unsigned)rr->ttl,
+	    type_text(rr->type, type));
 	c = line.text + line.len;
 	rdata_add_text(&line, rr->type, rr->rdata);
 	/* Not every server preserves the case of a name (RFC 4343 4). */
@@ -157,8 +157,8 @@ is_repeated_below(struct session *session, size_t target,
 	wr_init(&writer, child.data, sizeof(child.data));
 	wr_u8(&writer, sizeof(label) - 1);
 	wr_bytes(&writer, label, sizeof(label) - 1);
-	wr_bytes(
-	    &writer, records->name.data + offset, records->name.len - offset);
+	wr_bytes(&writer, records->name.data + offset,
+	    records->name.len - offset);
 	child.len = (uint8_t)writer.pos;
 	return wr_ok(&writer) &&
 	       query_types(session, target, &child, &child_set, NULL) &&
@@ -183,8 +183,8 @@ is_from_wildcard(struct session *session, size_t target,
  * pin. A repair also writes versions from the marker, which are not times of a
  * change. */
 static uint64_t
-query_version(
-    struct session *session, size_t target, struct lookup_records *records)
+query_version(struct session *session, size_t target,
+    struct lookup_records *records)
 {
 	struct name_hash hash;
 	struct marker marker;
@@ -264,16 +264,16 @@ lookup_records_are_equal(const struct lookup_records *records)
 	size_t t, first = targets_first(records->authoritative);
 
 	TARGETS_FOREACH (t, records->authoritative) {
-		if (!lines_equal(
-			&records->targets[t], &records->targets[first]))
+		if (!lines_equal(&records->targets[t],
+			&records->targets[first]))
 			return false;
 	}
 	return true;
 }
 
 bool
-lookup_records_have_address(
-    const struct lookup_records *records, const struct addr *address)
+lookup_records_have_address(const struct lookup_records *records,
+    const struct addr *address)
 {
 	size_t i;
 
@@ -285,8 +285,8 @@ lookup_records_have_address(
 }
 
 bool
-lookup_records_have_ptr(
-    const struct lookup_records *records, const struct name *name)
+lookup_records_have_ptr(const struct lookup_records *records,
+    const struct name *name)
 {
 	char text[NAME_TEXT_MAX], wanted[sizeof(" PTR ") + NAME_TEXT_MAX];
 	size_t t, i;

@@ -46,16 +46,16 @@ struct lookup_records {
  * the zone is left out of records->authoritative. Blocks, and changes
  * session->zone.
  */
-void lookup_records_query(
-    struct session *session, struct lookup_records *records);
+void lookup_records_query(struct session *session,
+    struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address on the first target that has any
  * records for it. */
-bool lookup_records_have_address(
-    const struct lookup_records *records, const struct addr *address);
+bool lookup_records_have_address(const struct lookup_records *records,
+    const struct addr *address);
 /* Returns whether any target has a PTR record with this lower-case name. */
-bool lookup_records_have_ptr(
-    const struct lookup_records *records, const struct name *name);
+bool lookup_records_have_ptr(const struct lookup_records *records,
+    const struct name *name);
 
 #endif

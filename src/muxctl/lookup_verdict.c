@@ -228,8 +228,8 @@ describe_bad_ptr(const struct host *host, const struct lookup_records *reverse,
 	sbuf_addf(text, " has its address, but the PTR record at %s ",
 	    name_text(&reverse->name, name));
 	if (reverse->ptr.len > 0)
-		sbuf_addf(
-		    text, "names %s instead", name_text(&reverse->ptr, name));
+		sbuf_addf(text, "names %s instead",
+		    name_text(&reverse->ptr, name));
 	else
 		sbuf_add(text, "is missing");
 	if (failure != NULL)
@@ -237,8 +237,8 @@ describe_bad_ptr(const struct host *host, const struct lookup_records *reverse,
 }
 
 static enum lookup_verdict
-describe_registered(
-    const struct host *host, const struct conf *conf, struct sbuf *text)
+describe_registered(const struct host *host, const struct conf *conf,
+    struct sbuf *text)
 {
 	const struct lookup_records *reverse = find_bad_ptr(host, conf);
 
@@ -257,8 +257,8 @@ describe_registered(
 }
 
 static enum lookup_verdict
-describe_absent(
-    const struct host *host, const struct conf *conf, struct sbuf *text)
+describe_absent(const struct host *host, const struct conf *conf,
+    struct sbuf *text)
 {
 	const struct lookup_records *subject = lookup_verdict_subject(host);
 	char address[ADDR_TEXT_MAX];
@@ -271,8 +271,8 @@ describe_absent(
 	    subject->dhcid_type == PROBLEM_NO_DHCID)
 		return describe_owner(subject, text);
 	if (!has_key(conf, &subject->name)) {
-		sbuf_add(
-		    text, " is not allowed for any key; check incoming_tsig");
+		sbuf_add(text,
+		    " is not allowed for any key; check incoming_tsig");
 		return HOST_NO_KEY;
 	}
 	if (subject == &host->forward && has_address(&host->address))
@@ -281,10 +281,10 @@ describe_absent(
 	else
 		sbuf_add(text, " is not registered");
 	if (!host->has_history)
-		sbuf_add(
-		    text, conf->control_socket[0] == '\0'
-			      ? "; see the log of ddns-mux"
-			      : ", and ddns-mux does not respond; start it");
+		sbuf_add(text,
+		    conf->control_socket[0] == '\0'
+			? "; see the log of ddns-mux"
+			: ", and ddns-mux does not respond; start it");
 	else if (host->problems.has_overflowed)
 		sbuf_add(text, ", and the list of failed updates has "
 			       "overflowed; see Kea's log");
@@ -297,8 +297,8 @@ describe_absent(
 }
 
 static enum lookup_verdict
-describe_host(
-    const struct host *host, const struct conf *conf, struct sbuf *text)
+describe_host(const struct host *host, const struct conf *conf,
+    struct sbuf *text)
 {
 	size_t i;
 
@@ -313,8 +313,8 @@ describe_host(
 }
 
 enum lookup_verdict
-lookup_verdict_judge(
-    const struct host *host, const struct conf *conf, struct sbuf *text)
+lookup_verdict_judge(const struct host *host, const struct conf *conf,
+    struct sbuf *text)
 {
 	const struct lookup_records *differing = find_differing(host);
 	enum lookup_verdict verdict;

@@ -43,8 +43,8 @@ const struct lookup_records *lookup_verdict_subject(const struct host *host);
 bool lookup_verdict_is_equal(const struct host *host);
 /* Returns why a host is or is not in DNS, and appends the explanation to text
  * as one sentence. */
-enum lookup_verdict lookup_verdict_judge(
-    const struct host *host, const struct conf *conf, struct sbuf *text);
+enum lookup_verdict lookup_verdict_judge(const struct host *host,
+    const struct conf *conf, struct sbuf *text);
 /* Returns a static text that says what identifies a client with this type of
  * DHCID (RFC 4701 3.3). */
 const char *lookup_verdict_dhcid_text(uint32_t dhcid_type);

@@ -85,15 +85,15 @@ load_conf(const struct invocation *invocation)
 	(void)signal(SIGPIPE, SIG_IGN);
 	log_init(LEVEL_ERROR, FORMAT_PLAIN);
 	if (!privs_protect_memory()) {
-		(void)ctl_client_fail(
-		    invocation->command, "cannot protect the keys");
+		(void)ctl_client_fail(invocation->command,
+		    "cannot protect the keys");
 		return NULL;
 	}
 	conf =
 	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
 	if (conf == NULL && is_json(invocation))
-		(void)ctl_client_fail(
-		    invocation->file, "cannot load the configuration");
+		(void)ctl_client_fail(invocation->file,
+		    "cannot load the configuration");
 	return conf;
 }
 
@@ -186,8 +186,8 @@ run_request(const struct invocation *invocation)
 	if (conf == NULL)
 		return EXIT_CTL_ERROR;
 	if (conf->control_socket[0] == '\0')
-		status = ctl_client_fail(
-		    invocation->file, "control_socket is turned off");
+		status = ctl_client_fail(invocation->file,
+		    "control_socket is turned off");
 	else
 		status = send_request(invocation, conf->control_socket);
 	conf_free(conf);
@@ -212,12 +212,12 @@ run_in_session(const struct invocation *invocation,
 		sync_audit_open();
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user))
-		status = ctl_client_fail(
-		    invocation->command, "cannot drop privileges");
+		status = ctl_client_fail(invocation->command,
+		    "cannot drop privileges");
 	else if ((addrs = ctl_resolve_targets(conf)) == NULL ||
 		 (session = session_new(conf, addrs)) == NULL)
-		status = ctl_client_fail(
-		    invocation->command, "out of memory, or libcrypto failed");
+		status = ctl_client_fail(invocation->command,
+		    "out of memory, or libcrypto failed");
 	else
 		status = run(session, invocation);
 	if (fflush(stdout) != 0 || ferror(stdout))
@@ -231,8 +231,8 @@ run_in_session(const struct invocation *invocation,
 static int
 compare_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_compare_run(
-	    session, invocation->operands, is_json(invocation));
+	return cmd_compare_run(session, invocation->operands,
+	    is_json(invocation));
 }
 
 static int
@@ -244,8 +244,8 @@ run_compare(const struct invocation *invocation)
 static int
 lookup_in_session(struct session *session, const struct invocation *invocation)
 {
-	return cmd_lookup_run(
-	    session, invocation->operands[0], is_json(invocation));
+	return cmd_lookup_run(session, invocation->operands[0],
+	    is_json(invocation));
 }
 
 static int
@@ -289,8 +289,8 @@ run_sync(const struct invocation *invocation)
 		return usage_error(invocation, "--json requires --dry-run");
 	if (invocation->noperands == 0 &&
 	    (invocation->options & (OPT_JSON | OPT_NAME)) != 0)
-		return usage_error(
-		    invocation, "--json and --name require a zone");
+		return usage_error(invocation,
+		    "--json and --name require a zone");
 	return run_in_session(invocation, sync_in_session);
 }
 
@@ -313,8 +313,8 @@ run_genkey(const struct invocation *invocation)
 	const char *algorithm = invocation->operands[1];
 	char name[NAME_TEXT_MAX];
 
-	if (!cmd_genkey_parse_arguments(
-		invocation->operands[0], algorithm, name))
+	if (!cmd_genkey_parse_arguments(invocation->operands[0], algorithm,
+		name))
 		return EXIT_CTL_ERROR;
 	if ((invocation->options & OPT_WRITE) != 0)
 		return cmd_init_add_key(invocation->file, name, algorithm);

@@ -7,8 +7,8 @@
 #include "lib/net/sock.h"
 
 struct probe_client *
-probe_client_new(
-    const struct conf *conf, struct addr_table *addrs, size_t index)
+probe_client_new(const struct conf *conf, struct addr_table *addrs,
+    size_t index)
 {
 	struct probe_client *client = calloc(1, sizeof(*client));
 
@@ -76,8 +76,8 @@ probe_client_wait(struct probe_client *client)
 }
 
 struct probe_step
-probe_client_exchange(
-    struct probe_client *client, const struct request *request)
+probe_client_exchange(struct probe_client *client,
+    const struct request *request)
 {
 	probe_client_send(client, request);
 	return probe_client_wait(client);

@@ -21,13 +21,13 @@ struct probe_client {
 
 /* Starts a client for conf->targets[index]; the arguments must outlive it.
  * Returns NULL if memory, descriptors, threads or libcrypto fail. */
-struct probe_client *probe_client_new(
-    const struct conf *conf, struct addr_table *addrs, size_t index);
+struct probe_client *probe_client_new(const struct conf *conf,
+    struct addr_table *addrs, size_t index);
 /* Stops and frees the client. Accepts NULL. */
 void probe_client_free(struct probe_client *client);
 /* Sends a request, which must stay valid until probe_client_wait() returns. */
-void probe_client_send(
-    struct probe_client *client, const struct request *request);
+void probe_client_send(struct probe_client *client,
+    const struct request *request);
 /*
  * Waits for the result of the request from probe_client_send(). A failure, such
  * as a timeout, is in the result's cause. A valid response is stored in
@@ -36,7 +36,7 @@ void probe_client_send(
 struct probe_step probe_client_wait(struct probe_client *client);
 /* Sends a request, and waits for its result. A failure, such as a timeout, is
  * in the result's cause. A valid response is stored in client->response. */
-struct probe_step probe_client_exchange(
-    struct probe_client *client, const struct request *request);
+struct probe_step probe_client_exchange(struct probe_client *client,
+    const struct request *request);
 
 #endif

@@ -40,8 +40,8 @@ has_only_secret(const struct conf_key_file *file, const char *secret)
 	size_t len = strlen(secret);
 
 	return file->name == NULL && strlen(file->secret) == len &&
-	       hmac_is_equal(
-		   (const uint8_t *)file->secret, (const uint8_t *)secret, len);
+	       hmac_is_equal((const uint8_t *)file->secret,
+		   (const uint8_t *)secret, len);
 }
 
 /*
@@ -95,8 +95,8 @@ write_secret(int fd, const char *secret)
 static int
 create_file(const char *path, const char *secret, const struct passwd *kea)
 {
-	int fd = open(
-	    path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, S_IRUSR | S_IWUSR);
+	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC,
+	    S_IRUSR | S_IWUSR);
 	int error = 0;
 
 	if (fd == -1)
@@ -159,7 +159,7 @@ secret_file_provide(const char *path, const char *secret)
 		(void)ctl_client_fail(path, strerror(error));
 		return false;
 	}
-	warn_of_permissions(
-	    path, kea != NULL ? kea : getpwnam(KEA_USER_ALPINE));
+	warn_of_permissions(path,
+	    kea != NULL ? kea : getpwnam(KEA_USER_ALPINE));
 	return true;
 }

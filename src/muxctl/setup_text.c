@@ -12,8 +12,8 @@ is_plain(uint8_t c, bool is_first)
 }
 
 void
-setup_text_add_name(
-    struct sbuf *out, const struct name *name, enum setup_quoting quoting)
+setup_text_add_name(struct sbuf *out, const struct name *name,
+    enum setup_quoting quoting)
 {
 	const char *quote = quoting == QUOTING_SHELL ? "'" : "\"";
 	const char *backslash = quoting == QUOTING_C ? "\\\\" : "\\";

@@ -29,8 +29,8 @@ enum setup_quoting {
  * dot. Octets other than letters, digits, "_", "/" and "-" are written as \DDD
  * (RFC 1035 5.1), and so is a leading "-", which would look like an option.
  */
-void setup_text_add_name(
-    struct sbuf *out, const struct name *name, enum setup_quoting quoting);
+void setup_text_add_name(struct sbuf *out, const struct name *name,
+    enum setup_quoting quoting);
 /* Writes text to fd without stdio, whose buffers would retain a secret. Returns
  * false and sets errno on failure, or if the text is truncated. */
 bool setup_text_write(int fd, const struct sbuf *text);

@@ -37,8 +37,8 @@ sync_audit_open(void)
 	    .scratch = scratch,
 	    .emit = emit};
 	arc4random_buf(&id, sizeof(id));
-	snprintf(
-	    audit.id, sizeof(audit.id), "sync.%016llx", (unsigned long long)id);
+	snprintf(audit.id, sizeof(audit.id), "sync.%016llx",
+	    (unsigned long long)id);
 	openlog("ddns-mux", LOG_PID, LOG_DAEMON);
 }
 
@@ -58,8 +58,8 @@ sync_audit_record(const struct session *session, size_t target,
 }
 
 void
-sync_audit_marker(
-    struct session *session, size_t target, const struct marker *marker)
+sync_audit_marker(struct session *session, size_t target,
+    const struct marker *marker)
 {
 	struct builder *builder = session_request(session, OPCODE_UPDATE);
 	struct msg msg;

@@ -21,7 +21,7 @@ void sync_audit_record(const struct session *session, size_t target,
     const struct rr *rr, bool is_certain);
 /* If audit_log is set, logs that a target's marker was replaced. Overwrites the
  * session's request. */
-void sync_audit_marker(
-    struct session *session, size_t target, const struct marker *marker);
+void sync_audit_marker(struct session *session, size_t target,
+    const struct marker *marker);
 
 #endif

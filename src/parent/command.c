@@ -72,9 +72,9 @@ run_status(struct command_request *request)
 	else if ((request->options & VERBOSE) != 0)
 		format = STATUS_FULL;
 	if (request->sum != NULL)
-		return status_exit_code(
-		    status_print(request->out, request->supervisor,
-			request->sum, request->availability, format));
+		return status_exit_code(status_print(request->out,
+		    request->supervisor, request->sum, request->availability,
+		    format));
 	if (format == STATUS_JSON) {
 		json_begin_object(&request->json, NULL);
 		json_string(&request->json, "state", "down");
@@ -169,8 +169,8 @@ run_verify_zone(struct command_request *request)
 /* Returns whether a pass that began after since_us has compared all copies of a
  * zone, and has left a conflict on one of these targets. */
 static bool
-has_conflict(
-    const struct generation *generation, target_set targets, uint64_t since_us)
+has_conflict(const struct generation *generation, target_set targets,
+    uint64_t since_us)
 {
 	const struct metrics_zone *end = generation->zones + generation->nzones;
 	const struct metrics_zone *synced = generation->zones;
@@ -224,8 +224,8 @@ run_wait(struct command_request *request)
 
 	if (request->value != NULL &&
 	    request->value[strspn(request->value, "0123456789")] != '\0')
-		return refuse(
-		    request, "--timeout requires a number of seconds");
+		return refuse(request,
+		    "--timeout requires a number of seconds");
 	if (request->nwords > 1) {
 		target = conf_select_target(conf, request->words[1]);
 		if (target == NULL)
@@ -233,8 +233,8 @@ run_wait(struct command_request *request)
 	}
 	if (!peer->is_waiting) {
 		if (control_count_waiting(request->control) >= WAITING_MAX)
-			return refuse(
-			    request, "too many concurrent wait commands");
+			return refuse(request,
+			    "too many concurrent wait commands");
 		peer->is_waiting = true;
 		peer->wait_start_us = mono_us();
 		control_defer(peer, PEER_REQUEST_READY, UINT_MAX);
@@ -249,15 +249,15 @@ run_wait(struct command_request *request)
 	}
 	if (targets_is_empty(awaited))
 		return finish_wait(request, NULL);
-	if (has_conflict(
-		request->supervisor->current, awaited, peer->wait_start_us))
+	if (has_conflict(request->supervisor->current, awaited,
+		peer->wait_start_us))
 		return finish_wait(request, "a conflict needs your decision");
 	if (request->value == NULL ||
 	    mono_us() - peer->wait_start_us <
 		strtoul(request->value, NULL, 10) * UINT64_C(1000000))
 		return DEFERRED;
-	return finish_wait(
-	    request, "timeout: a target is not up, or not in sync");
+	return finish_wait(request,
+	    "timeout: a target is not up, or not in sync");
 }
 
 /* Administrative commands */
@@ -279,16 +279,17 @@ static int
 run_disable(struct command_request *request)
 {
 	bool is_disabled = strcmp(request->words[0], "disable") == 0;
-	const struct conf_target *target = conf_select_target(
-	    request->supervisor->current->conf, request->words[1]);
+	const struct conf_target *target =
+	    conf_select_target(request->supervisor->current->conf,
+		request->words[1]);
 	int error;
 
 	if (target == NULL)
 		return refuse(request, no_target);
 	log_notice("target %s: %s", target->name,
 	    is_disabled ? "disabled" : "enabled");
-	error = supervisor_set_disabled(
-	    request->supervisor, target->name, is_disabled);
+	error = supervisor_set_disabled(request->supervisor, target->name,
+	    is_disabled);
 	fprintf(request->out, "%s\n",
 	    is_disabled ? "disabled: this target gets no updates" : "enabled");
 	if (conf_has_unsynced_zones(request->supervisor->current->conf))
@@ -302,8 +303,8 @@ run_disable(struct command_request *request)
 		    strerror(error));
 	else if (is_disabled &&
 		 request->supervisor->current->conf->state_dir[0] == '\0')
-		fputs(
-		    "a restart will undo this; set state_dir\n", request->out);
+		fputs("a restart will undo this; set state_dir\n",
+		    request->out);
 	return error != 0 ? CONTROL_FAILED : CONTROL_DONE;
 }
 
@@ -422,8 +423,8 @@ execute(struct command_request *request)
 }
 
 static void
-handle_request(
-    struct control *control, struct supervisor *supervisor, struct peer *peer)
+handle_request(struct control *control, struct supervisor *supervisor,
+    struct peer *peer)
 {
 	struct command_request request = {
 	    .control = control, .supervisor = supervisor, .peer = peer};

@@ -59,8 +59,8 @@ control_close(struct control *control)
 }
 
 void
-control_prepare_poll(
-    const struct control *control, struct pollfd pfd[CONTROL_PFDS_MAX])
+control_prepare_poll(const struct control *control,
+    struct pollfd pfd[CONTROL_PFDS_MAX])
 {
 	/* While all slots are in use, connections wait in the backlog. */
 	bool may_accept = control_has_peer(control, PEER_UNUSED) &&
@@ -168,8 +168,8 @@ flush(struct peer *peer)
 }
 
 void
-control_handle_events(
-    struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX])
+control_handle_events(struct control *control,
+    const struct pollfd pfd[CONTROL_PFDS_MAX])
 {
 	size_t i;
 
@@ -287,8 +287,8 @@ resolve_identity(const struct conf *conf, struct identity *id)
 	*id = (struct identity){geteuid(), getegid()};
 	if (id->uid == 0 && conf->user[0] != '\0') {
 		if (pw == NULL) {
-			log_error(
-			    "user: unknown user %s; create it", conf->user);
+			log_error("user: unknown user %s; create it",
+			    conf->user);
 			return false;
 		}
 		*id = (struct identity){pw->pw_uid, pw->pw_gid};

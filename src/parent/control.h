@@ -82,11 +82,11 @@ bool control_open(struct control *control, const struct conf *conf);
 void control_close(struct control *control);
 
 /* Fills all entries of pfd; unused ones get fd -1. */
-void control_prepare_poll(
-    const struct control *control, struct pollfd pfd[CONTROL_PFDS_MAX]);
+void control_prepare_poll(const struct control *control,
+    struct pollfd pfd[CONTROL_PFDS_MAX]);
 /* Accepts, reads and writes after poll(). Does not execute commands. */
-void control_handle_events(
-    struct control *control, const struct pollfd pfd[CONTROL_PFDS_MAX]);
+void control_handle_events(struct control *control,
+    const struct pollfd pfd[CONTROL_PFDS_MAX]);
 /* Ends the connections that have timed out. Returns when the parent's loop must
  * run again (mono_us), or MONO_NEVER. */
 uint64_t control_tick(struct control *control);
@@ -107,7 +107,7 @@ bool control_has_peer(const struct control *control, enum peer_state state);
 void control_respond(struct peer *peer, int status, const char *text);
 /* Defers the response, and puts the peer into a state. After timeout_ms, a peer
  * in PEER_RELOADING gets CONTROL_REFUSED, and any other is disconnected. */
-void control_defer(
-    struct peer *peer, enum peer_state state, unsigned timeout_ms);
+void control_defer(struct peer *peer, enum peer_state state,
+    unsigned timeout_ms);
 
 #endif

@@ -210,8 +210,8 @@ check_conf(const struct conf *conf, const struct options *options)
 	if (geteuid() == 0 && conf->user[0] != '\0' && !conf->is_copy) {
 		if (!privs_drop(conf->user))
 			return 1;
-		reread = conf_reader_load(
-		    conf->file, &conf_diag_stderr_errors, true);
+		reread = conf_reader_load(conf->file, &conf_diag_stderr_errors,
+		    true);
 		if (reread == NULL) {
 			fprintf(stderr,
 			    "ddns-mux: user %s cannot read the configuration; "

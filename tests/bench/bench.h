@@ -41,8 +41,8 @@ bool bits_set(struct bits *b, uint32_t serial);
 /* Returns the offset after the zone section, or 0 if it is malformed. */
 size_t bench_zone_end(const uint8_t *data, size_t len);
 /* Writes a NOERROR response without a TSIG, and returns its length. */
-size_t bench_write_response(
-    const uint8_t *request, size_t zone_end, uint8_t *response);
+size_t bench_write_response(const uint8_t *request, size_t zone_end,
+    uint8_t *response);
 
 #define BATCH 32
 

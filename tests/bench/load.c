@@ -54,8 +54,8 @@ parse_options(struct load *l, int argc, char **argv)
 			l->outstanding = bench_number(optarg, LOAD_SLOTS, "-q");
 			break;
 		case 's':
-			l->first = (uint32_t)bench_number(
-			    optarg, SERIALS_MAX - 1, "-s");
+			l->first = (uint32_t)bench_number(optarg,
+			    SERIALS_MAX - 1, "-s");
 			break;
 		case 'z':
 			l->nzones =

@@ -41,8 +41,8 @@ extern struct load_stats load_stats;
 
 /* load_msg.c: the zones are z0000.bench. and so on. */
 void load_msg_init(void);
-size_t load_msg_write(
-    const struct load *l, uint8_t *data, uint16_t id, uint32_t serial);
+size_t load_msg_write(const struct load *l, uint8_t *data, uint16_t id,
+    uint32_t serial);
 
 /* An outstanding update. */
 struct slot {

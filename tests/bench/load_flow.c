@@ -92,8 +92,8 @@ fill_datagrams(struct flow *f, struct load *l, uint64_t now_ns)
 	size_t n = 0;
 
 	while (n < BATCH && may_begin(f, l, now_ns)) {
-		batch_put(
-		    &batch, n, begin(f, l, now_ns, batch_at(&batch, n)), NULL);
+		batch_put(&batch, n, begin(f, l, now_ns, batch_at(&batch, n)),
+		    NULL);
 		n++;
 	}
 	load_stats.failed += n - batch_send(&batch, f->fd, n);

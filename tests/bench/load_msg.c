@@ -92,8 +92,8 @@ put_digits(uint8_t *at, unsigned n, int count, unsigned base)
 }
 
 size_t
-load_msg_write(
-    const struct load *l, uint8_t *data, uint16_t id, uint32_t serial)
+load_msg_write(const struct load *l, uint8_t *data, uint16_t id,
+    uint32_t serial)
 {
 	memcpy(data, pattern, pattern_len);
 	data[0] = (uint8_t)(id >> 8);

@@ -90,8 +90,8 @@ serve_udp(struct sink_target *t)
 		n = batch_receive(&in, t->udp, BATCH, 0);
 		for (i = 0; i < n; i++) {
 			uint8_t *response = batch_at(&out, ready);
-			size_t len = sink_handle_request(
-			    t, batch_at(&in, i), batch_len(&in, i), response);
+			size_t len = sink_handle_request(t, batch_at(&in, i),
+			    batch_len(&in, i), response);
 
 			if (len > 0)
 				batch_put(&out, ready++, len, &in.peers[i]);
@@ -182,8 +182,8 @@ listen_both(struct sink_target *t)
 			err(1, "cannot listen on TCP");
 	}
 	(void)setsockopt(t->udp, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size));
-	printf(
-	    "%u%c", addr_port(&here), t == &targets[ntargets - 1] ? '\n' : ' ');
+	printf("%u%c", addr_port(&here),
+	    t == &targets[ntargets - 1] ? '\n' : ' ');
 }
 
 int

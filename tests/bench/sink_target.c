@@ -41,8 +41,8 @@ sink_handle_request(struct sink_target *t, const uint8_t *data, size_t len,
 	if (len > t->signer.record_len && (data[2] & OPCODE_BITS) == 0 &&
 	    signer_verify(&t->signer, data, len, now_s, NULL, request))
 		return signer_sign(&t->signer, response,
-		    bench_write_response(
-			data, len - t->signer.record_len, response),
+		    bench_write_response(data, len - t->signer.record_len,
+			response),
 		    now_s, request, mac);
 	zone = bench_zone_end(data, len);
 	if (zone == 0 || !serial_of(data, len, zone, &serial) ||

@@ -112,8 +112,8 @@ start(void)
 
 	if (path == NULL || (fd = open(path, O_RDWR)) == -1)
 		return;
-	mem = mmap(
-	    NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	mem = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED,
+	    fd, 0);
 	close(fd);
 	if (mem == MAP_FAILED)
 		abort();
@@ -123,8 +123,8 @@ start(void)
 	process = atomic_fetch_add(&control->nprocesses, 1);
 	control->pid[process] = getpid();
 	for (i = 0; i < NFUNCTIONS; i++)
-		strncpy(
-		    control->name[i], names[i], sizeof(control->name[i]) - 1);
+		strncpy(control->name[i], names[i],
+		    sizeof(control->name[i]) - 1);
 }
 
 static bool
@@ -287,8 +287,8 @@ memory_fails(void)
 MEMORY(void *, malloc, (size_t n), (n), NULL)
 MEMORY(void *, calloc, (size_t n, size_t size), (n, size), NULL)
 MEMORY(void *, realloc, (void *p, size_t n), (p, n), NULL)
-MEMORY(
-    void *, reallocarray, (void *p, size_t n, size_t size), (p, n, size), NULL)
+MEMORY(void *, reallocarray, (void *p, size_t n, size_t size), (p, n, size),
+    NULL)
 /* The sanitizers' versions of these do not call malloc(). */
 MEMORY(char *, strdup, (const char *s), (s), NULL)
 MEMORY(char *, strndup, (const char *s, size_t n), (s, n), NULL)
@@ -321,8 +321,8 @@ CALL(ssize_t, read, (int fd, void *p, size_t n), (fd, p, n), -1)
 CALL(char *, realpath, (const char *path, char *out), (path, out), NULL)
 CALL(ssize_t, recv, (int fd, void *p, size_t n, int flags), (fd, p, n, flags),
     -1)
-CALL(
-    ssize_t, recvmsg, (int fd, struct msghdr *m, int flags), (fd, m, flags), -1)
+CALL(ssize_t, recvmsg, (int fd, struct msghdr *m, int flags), (fd, m, flags),
+    -1)
 CALL(ssize_t, send, (int fd, const void *p, size_t n, int flags),
     (fd, p, n, flags), -1)
 CALL(ssize_t, sendmsg, (int fd, const struct msghdr *m, int flags),
@@ -330,8 +330,8 @@ CALL(ssize_t, sendmsg, (int fd, const struct msghdr *m, int flags),
 CALL(int, setgroups, (size_t n, const gid_t *list), (n, list), -1)
 CALL(int, setresgid, (gid_t r, gid_t e, gid_t s), (r, e, s), -1)
 CALL(int, setresuid, (uid_t r, uid_t e, uid_t s), (r, e, s), -1)
-CALL(
-    int, setrlimit, (__rlimit_resource_t r, const struct rlimit *l), (r, l), -1)
+CALL(int, setrlimit, (__rlimit_resource_t r, const struct rlimit *l), (r, l),
+    -1)
 CALL(pid_t, setsid, (void), (), -1)
 CALL(int, setsockopt, (int fd, int level, int name, const void *v, socklen_t n),
     (fd, level, name, v, n), -1)

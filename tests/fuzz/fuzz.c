@@ -20,8 +20,8 @@ fuzz_fail(const char *file, int line, const char *condition)
 }
 
 bool
-fuzz_contains(
-    const uint8_t *data, size_t len, const void *what, size_t what_len)
+fuzz_contains(const uint8_t *data, size_t len, const void *what,
+    size_t what_len)
 {
 	size_t i;
 
@@ -165,8 +165,8 @@ fuzz_env(void)
 	static struct fuzz_env env;
 
 	if (env.conf.nclients == 0) {
-		conf_build(
-		    &env.conf, FUZZ_TARGETS, env.clients, NELEM(env.clients));
+		conf_build(&env.conf, FUZZ_TARGETS, env.clients,
+		    NELEM(env.clients));
 		make_clients(&env);
 		make_targets(&env);
 	}
@@ -184,8 +184,8 @@ mac_len_of(const struct fuzz_key *key, unsigned which)
 }
 
 void
-fuzz_options_read(
-    const uint8_t data[FUZZ_OPTIONS_LEN], struct fuzz_options *opts)
+fuzz_options_read(const uint8_t data[FUZZ_OPTIONS_LEN],
+    struct fuzz_options *opts)
 {
 	static const long long shifts[] = {
 	    0, 1, -300, 300, -301, 601, 3600, -FUZZ_NOW};

@@ -29,8 +29,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 void fuzz_fail(const char *file, int line, const char *condition)
     __attribute__((noreturn));
-bool fuzz_contains(
-    const uint8_t *data, size_t len, const void *what, size_t what_len);
+bool fuzz_contains(const uint8_t *data, size_t len, const void *what,
+    size_t what_len);
 
 /*
  * Checks that the work per message is linear in its length. Work is the number
@@ -97,8 +97,8 @@ struct fuzz_options {
 	struct tsig_spec tsig;
 };
 
-void fuzz_options_read(
-    const uint8_t data[FUZZ_OPTIONS_LEN], struct fuzz_options *opts);
+void fuzz_options_read(const uint8_t data[FUZZ_OPTIONS_LEN],
+    struct fuzz_options *opts);
 /*
  * Returns a copy of body, signed if s requests it and the length allows.
  * request is the request MAC, or NULL. The caller frees the result.
@@ -145,14 +145,14 @@ struct ref_tsig {
 void ref_lower(struct ref_name *n);
 bool ref_name_equal(const struct ref_name *a, const struct name *b);
 /* The name and RR readers return the next offset, or 0 on error. */
-size_t ref_read_name(
-    const uint8_t *data, size_t pos, size_t end, struct ref_name *out);
-size_t ref_read_rr(
-    const uint8_t *data, size_t pos, size_t end, struct ref_rr *rr);
+size_t ref_read_name(const uint8_t *data, size_t pos, size_t end,
+    struct ref_name *out);
+size_t ref_read_rr(const uint8_t *data, size_t pos, size_t end,
+    struct ref_rr *rr);
 bool ref_read_msg(const uint8_t *data, size_t len, struct ref_msg *m);
 /* Parses the TSIG record at start, which must end the message. */
-bool ref_read_tsig(
-    const uint8_t *data, size_t len, size_t start, struct ref_tsig *t);
+bool ref_read_tsig(const uint8_t *data, size_t len, size_t start,
+    struct ref_tsig *t);
 /* Returns the key that signed the message, or NULL. Ignores the time. */
 const struct fuzz_key *ref_signer(const uint8_t *data, size_t len,
     const struct mac *request, struct ref_tsig *t);

@@ -164,11 +164,11 @@ try_base64(const char *text, size_t len)
 	FUZZ_CHECK(out != NULL && encoded != NULL);
 	if (base64_decode(text, len, out, len, &n)) {
 		FUZZ_CHECK(n <= len / 4 * 3);
-		FUZZ_CHECK(
-		    (size_t)EVP_EncodeBlock(encoded, out, (int)n) == len);
+		FUZZ_CHECK((size_t)EVP_EncodeBlock(encoded, out, (int)n) ==
+			   len);
 		FUZZ_CHECK(memcmp(encoded, text, len) == 0);
-		FUZZ_CHECK(
-		    n == 0 || !base64_decode(text, len, out, n - 1, &again));
+		FUZZ_CHECK(n == 0 ||
+			   !base64_decode(text, len, out, n - 1, &again));
 	}
 	n = (size_t)EVP_EncodeBlock(encoded, (const uint8_t *)text, (int)len);
 	FUZZ_CHECK(base64_decode((char *)encoded, n, out, len, &again));

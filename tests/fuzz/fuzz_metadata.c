@@ -35,8 +35,8 @@ check_marker(const struct marker *m, struct rd rdata)
 	size_t len = rdata.end - rdata.pos;
 
 	FUZZ_CHECK(len == guard.end - guard.pos);
-	FUZZ_CHECK(
-	    memcmp(rdata.base + rdata.pos, guard.base + guard.pos, len) == 0);
+	FUZZ_CHECK(memcmp(rdata.base + rdata.pos, guard.base + guard.pos,
+		       len) == 0);
 }
 
 int
@@ -52,8 +52,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	txn_store_response(&x, &n, 0, data, size);
 	txn_store_response(&x, NULL, 0, data, size);
 	if (msg_find_answer(data, size, &rr) != MSG_ANSWER_FOUND)
-		FUZZ_CHECK(
-		    s.count == 0 && x.markers->lineage == 0 && x.unparsed == 0);
+		FUZZ_CHECK(s.count == 0 && x.markers->lineage == 0 &&
+			   x.unparsed == 0);
 	else if (x.unparsed == 0)
 		check_stamp(&s, rr.rdata);
 	else if (x.markers->lineage != 0)

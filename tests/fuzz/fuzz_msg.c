@@ -143,8 +143,8 @@ check_update(const uint8_t *data, size_t len, const struct msg *m)
 			   rr.class == CLASS_ANY);
 		FUZZ_CHECK(rr.ttl == 0 || (rr.class == CLASS_IN && !is_prereq));
 		FUZZ_CHECK(rr.class != CLASS_ANY || rr.end == rr.rdata);
-		FUZZ_CHECK(
-		    !is_prereq || rr.class != CLASS_NONE || rr.end == rr.rdata);
+		FUZZ_CHECK(!is_prereq || rr.class != CLASS_NONE ||
+			   rr.end == rr.rdata);
 		FUZZ_CHECK(rr.class != CLASS_IN || rr.type != TYPE_ANY);
 		FUZZ_CHECK(rr.class != CLASS_IN || rr.type != TYPE_A ||
 			   rr.end - rr.rdata == 4);

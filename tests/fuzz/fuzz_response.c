@@ -83,8 +83,8 @@ check(const uint8_t *data, size_t len, const struct forward_response *a)
 	FUZZ_CHECK(a->kind != FORWARD_FAILED || is_ours);
 	FUZZ_CHECK(a->kind != FORWARD_TRUNCATED || has_tc);
 	if (is_ours && !is_timely(&t))
-		FUZZ_CHECK(
-		    a->kind == FORWARD_FAILED && a->cause == TSTAT_CLOCK_SKEW);
+		FUZZ_CHECK(a->kind == FORWARD_FAILED &&
+			   a->cause == TSTAT_CLOCK_SKEW);
 	if (a->cause == TSTAT_BADTIME)
 		FUZZ_CHECK(is_valid && t.error == 18 && t.other_len == 6);
 	if (a->kind == FORWARD_IGNORED)
@@ -103,8 +103,8 @@ check_relay(const uint8_t *response, size_t len)
 
 	for (i = 0; i < 2; i++) {
 		memcpy(data, response, len);
-		n = query_rewrite_response(
-		    &in, NULL, FUZZ_NOW, limits[i], data, len);
+		n = query_rewrite_response(&in, NULL, FUZZ_NOW, limits[i], data,
+		    len);
 		FUZZ_CHECK(n != 0 && msg_parse(data, n, &m) == MSG_OK);
 		FUZZ_CHECK(m.id == in.msg.id && m.tsig_start == 0);
 		FUZZ_CHECK(((m.flags & DNS_FLAG_TC) != 0) == (i == 0));

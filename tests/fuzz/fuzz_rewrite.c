@@ -25,9 +25,9 @@ check_records(const uint8_t *sent, size_t sent_len, const struct request *req)
 		pos = ref_read_rr(req->data, pos, req->len, &was);
 		at = ref_read_rr(sent, at, sent_len, &is);
 		FUZZ_CHECK(at != 0 && pos == at && was.rdata == is.rdata);
-		FUZZ_CHECK(
-		    was.owner.len == is.owner.len &&
-		    memcmp(was.owner.data, is.owner.data, is.owner.len) == 0);
+		FUZZ_CHECK(was.owner.len == is.owner.len &&
+			   memcmp(was.owner.data, is.owner.data,
+			       is.owner.len) == 0);
 		FUZZ_CHECK(was.type == is.type && was.class == is.class &&
 			   was.ttl == is.ttl);
 	}
@@ -52,8 +52,8 @@ check_forwarded(const uint8_t *sent, size_t len, const struct request *req,
 	FUZZ_CHECK(m.start[1] == req->msg.prereq_start &&
 		   m.start[2] == req->msg.update_start);
 	FUZZ_CHECK(build_u16_at(sent, 0) == copy->id);
-	FUZZ_CHECK(
-	    build_u16_at(sent, 2) == 0x2800 && build_u16_at(sent, 10) == 1);
+	FUZZ_CHECK(build_u16_at(sent, 2) == 0x2800 &&
+		   build_u16_at(sent, 10) == 1);
 	FUZZ_CHECK(memcmp(sent + 4, req->data + 4, 6) == 0);
 	FUZZ_CHECK(memcmp(sent + 12, req->data + 12, additional - 12) == 0);
 	check_records(sent, len, req);
@@ -99,8 +99,8 @@ check_target(const struct fuzz_env *w, const struct request *req, size_t i)
 	if (len == 0)
 		return;
 	memset(second, 0xa5, len);
-	FUZZ_CHECK(forward_write(
-		       req, tsig, w->target_hmacs[i], &again, second) == len);
+	FUZZ_CHECK(forward_write(req, tsig, w->target_hmacs[i], &again,
+		       second) == len);
 	FUZZ_CHECK(memcmp(first, second, len) == 0);
 	check_forwarded(first, len, req, w->target_keys[i], &copy);
 	check_response(&e, w->target_keys[i]);

@@ -71,9 +71,9 @@ drain(struct stream_in *in, size_t received)
 		FUZZ_CHECK(next_is_whole(received));
 		FUZZ_CHECK(len == build_u16_at(stream.data, stream.consumed));
 		FUZZ_CHECK(msg >= in->buf && msg + len <= in->buf + in->end);
-		FUZZ_CHECK(
-		    len == 0 ||
-		    memcmp(msg, stream.data + stream.consumed + 2, len) == 0);
+		FUZZ_CHECK(len == 0 ||
+			   memcmp(msg, stream.data + stream.consumed + 2,
+			       len) == 0);
 		stream.consumed += 2 + len;
 	}
 	FUZZ_CHECK(!next_is_whole(received));

@@ -89,8 +89,8 @@ check_signed(const struct trial *t, const uint8_t *out, size_t len)
 	FUZZ_CHECK(ref_signer(out, len, request, &tsig) == t->signer);
 	FUZZ_CHECK(tsig.mac_len >= t->tsig.mac_len);
 	FUZZ_CHECK(tsig.error == (unsigned)t->response.error);
-	FUZZ_CHECK(
-	    (tsig.other_len == 6) == (t->response.error == TSIG_ERROR_BADTIME));
+	FUZZ_CHECK((tsig.other_len == 6) ==
+		   (t->response.error == TSIG_ERROR_BADTIME));
 	FUZZ_CHECK(tsig.time_signed == (t->response.error == TSIG_ERROR_BADTIME
 					       ? t->tsig.time_signed
 					       : FUZZ_NOW));
@@ -162,8 +162,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	    &t.opts.tsig, NULL, &t.len);
 	before = octets_dup(t.data, t.len);
 	find_signer(&t);
-	addr_parse(
-	    t.opts.is_loopback ? "127.0.0.1:5353" : "192.0.2.7:5353", 0, &from);
+	addr_parse(t.opts.is_loopback ? "127.0.0.1:5353" : "192.0.2.7:5353", 0,
+	    &from);
 	t.req.data = t.data;
 	t.req.len = t.len;
 	t.req.is_tcp = t.opts.is_tcp;

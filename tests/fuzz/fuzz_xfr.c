@@ -53,9 +53,9 @@ check_record(const struct record *record)
 	lower = owner;
 	ref_lower(&lower);
 	FUZZ_CHECK(memcmp(owner.data, lower.data, end) == 0);
-	FUZZ_CHECK(
-	    end >= sizeof(zone) &&
-	    memcmp(owner.data + end - sizeof(zone), zone, sizeof(zone)) == 0);
+	FUZZ_CHECK(end >= sizeof(zone) &&
+		   memcmp(owner.data + end - sizeof(zone), zone,
+		       sizeof(zone)) == 0);
 	FUZZ_CHECK(record->len >= end + 6);
 	type = build_u16_at(record->data, end);
 	FUZZ_CHECK(type != 6 && type != 46 && type != 47 && type != 41);

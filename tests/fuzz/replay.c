@@ -54,8 +54,8 @@ replay_corpus(const char *dir)
 	bool ok = n > 0;
 
 	for (i = 0; i < n; i++) {
-		int len = snprintf(
-		    path, sizeof(path), "%s/%s", dir, entries[i]->d_name);
+		int len = snprintf(path, sizeof(path), "%s/%s", dir,
+		    entries[i]->d_name);
 
 		/* Log the path first, in case this input aborts. */
 		printf("%s\n", path);

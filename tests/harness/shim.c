@@ -63,8 +63,8 @@ start(void)
 
 	if (path == NULL || (fd = open(path, O_RDWR)) == -1)
 		return;
-	mem = mmap(
-	    NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
+	mem = mmap(NULL, sizeof(*control), PROT_READ | PROT_WRITE, MAP_SHARED,
+	    fd, 0);
 	close(fd);
 	if (mem == MAP_FAILED)
 		abort();
@@ -135,14 +135,14 @@ time(time_t *result)
 /* Knot waits until a time of the wall clock, and the kernel's is not moved. The
  * clock of a condition variable cannot be read, but its value shows it. */
 int
-pthread_cond_timedwait(
-    pthread_cond_t *cond, pthread_mutex_t *mutex, const struct timespec *until)
+pthread_cond_timedwait(pthread_cond_t *cond, pthread_mutex_t *mutex,
+    const struct timespec *until)
 {
 	struct timespec ts = *until;
 
 	if (ts.tv_sec < WALL_MIN_S)
-		return pthread_cond_clockwait(
-		    cond, mutex, CLOCK_MONOTONIC, &ts);
+		return pthread_cond_clockwait(cond, mutex, CLOCK_MONOTONIC,
+		    &ts);
 	if (control != NULL)
 		ts.tv_sec -= control->wall_s;
 	return pthread_cond_clockwait(cond, mutex, CLOCK_REALTIME, &ts);

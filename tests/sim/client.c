@@ -278,16 +278,16 @@ measure_update(const struct zone_update *update)
 	return writer.pos;
 }
 
-bool __real_request_is_repetition(
-    const struct request *retry, const struct request *original);
-bool __wrap_request_is_repetition(
-    const struct request *retry, const struct request *original);
+bool __real_request_is_repetition(const struct request *retry,
+    const struct request *original);
+bool __wrap_request_is_repetition(const struct request *retry,
+    const struct request *original);
 
 /* Hides the record of identify() from the product's comparison, because a real
  * retry has the same records as its original. */
 bool
-__wrap_request_is_repetition(
-    const struct request *retry, const struct request *original)
+__wrap_request_is_repetition(const struct request *retry,
+    const struct request *original)
 {
 	struct request bare_retry = *retry, bare_original = *original;
 	struct op *op = clients.ops[retry->msg.id];
@@ -391,11 +391,11 @@ deliver(void *who, uint64_t op)
 	size_t len = write_msg(clients.ops[op], data);
 
 	(void)who;
-	daemon_receive(
-	    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
+	daemon_receive(&daemons[clients.ops[op]->daemon], (unsigned)op, data,
+	    len);
 	if (percent(net.duplicated))
-		daemon_receive(
-		    &daemons[clients.ops[op]->daemon], (unsigned)op, data, len);
+		daemon_receive(&daemons[clients.ops[op]->daemon], (unsigned)op,
+		    data, len);
 }
 
 static void

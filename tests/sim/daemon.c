@@ -332,8 +332,8 @@ daemon_stop_one(struct daemon *d, uint64_t until_us)
 }
 
 void
-daemon_fail_allocations(
-    struct daemon *d, unsigned share_percent, uint64_t until_us)
+daemon_fail_allocations(struct daemon *d, unsigned share_percent,
+    uint64_t until_us)
 {
 	struct child *c;
 

@@ -45,15 +45,15 @@ bool daemon_reload(struct daemon *d);
 void daemon_disable(struct daemon *d, uint32_t servers);
 void daemon_compare(struct daemon *d);
 /* Delivers a client's request. */
-void daemon_receive(
-    struct daemon *d, unsigned op, const uint8_t *data, size_t len);
+void daemon_receive(struct daemon *d, unsigned op, const uint8_t *data,
+    size_t len);
 
 /* Faults. A worker that is killed is restarted. */
 void daemon_lose_power(struct daemon *d);
 void daemon_kill_some(struct daemon *d);
 void daemon_stop_one(struct daemon *d, uint64_t until_us);
-void daemon_fail_allocations(
-    struct daemon *d, unsigned share_percent, uint64_t until_us);
+void daemon_fail_allocations(struct daemon *d, unsigned share_percent,
+    uint64_t until_us);
 
 /* Returns true if all workers have run undisturbed since then. */
 bool daemon_is_steady(const struct daemon *d, uint64_t since_us);
@@ -62,7 +62,7 @@ bool daemon_has_target(const struct daemon *d, unsigned server);
 /* Returns true if all daemons name the server as a zone's edit source. */
 bool daemon_all_name(unsigned server, unsigned zone);
 /* Returns the status of a synced zone on such a server. */
-const struct sync_status *daemon_status(
-    const struct daemon *d, unsigned zone, unsigned server);
+const struct sync_status *daemon_status(const struct daemon *d, unsigned zone,
+    unsigned server);
 
 #endif

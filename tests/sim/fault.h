@@ -70,8 +70,8 @@ enum fault {
 /* Schedules world.faults within a period. Returns when the last one ends. */
 uint64_t fault_plan(uint64_t from_us, uint64_t window_us);
 /* The same for one ordinary fault, which it adds to world.faults. */
-uint64_t fault_plan_ordinary(
-    enum fault fault, uint64_t from_us, uint64_t window_us);
+uint64_t fault_plan_ordinary(enum fault fault, uint64_t from_us,
+    uint64_t window_us);
 /* Schedules a restore for just after the repair of that fault, from a backup at
  * from_us. Returns when it ends. */
 uint64_t fault_plan_next_restore(uint64_t from_us);

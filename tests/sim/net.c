@@ -343,8 +343,8 @@ sock_send(int fd, const void *data, size_t len)
 		len = 1 + below((unsigned)len - 1);
 	n = put(c, &c->up, data, len);
 	if (n > 0 && c->server->cuts > 0 && percent(c->server->cuts)) {
-		trace(
-		    "  this connection to target %u is cut", c->server->index);
+		trace("  this connection to target %u is cut",
+		    c->server->index);
 		net_cut(c);
 	}
 	if (n == 0)

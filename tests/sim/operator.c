@@ -31,8 +31,8 @@ __wrap_ctl_client_notify(const char *path, const char *request)
 }
 
 void
-__wrap_differences_warn(
-    const struct session *session, size_t target, const char *text)
+__wrap_differences_warn(const struct session *session, size_t target,
+    const char *text)
 {
 	(void)session;
 	if (text[0] != '\0')

@@ -179,8 +179,8 @@ switch_stack(struct stack *from, struct stack *to, const ucontext_t *entry)
 {
 	if (_setjmp(from->context) == 0) {
 		if (__sanitizer_start_switch_fiber != NULL)
-			__sanitizer_start_switch_fiber(
-			    &from->fake_stack, to->bottom, to->size);
+			__sanitizer_start_switch_fiber(&from->fake_stack,
+			    to->bottom, to->size);
 		if (entry != NULL)
 			setcontext(entry);
 		_longjmp(to->context, 1);
@@ -196,8 +196,8 @@ stack_main(void)
 	struct stack *volatile s = process_thread->stack;
 
 	if (__sanitizer_finish_switch_fiber != NULL)
-		__sanitizer_finish_switch_fiber(
-		    NULL, &scheduler.bottom, &scheduler.size);
+		__sanitizer_finish_switch_fiber(NULL, &scheduler.bottom,
+		    &scheduler.size);
 	for (;;) {
 		if (_setjmp(s->outermost) == 0) {
 			if (process_current->is_running)
@@ -310,8 +310,8 @@ void
 process_wake(struct coroutine *c)
 {
 	if (c != NULL)
-		schedule(
-		    c, clock_now.now_us + 2 + below(percent(2) ? 3000 : 40));
+		schedule(c,
+		    clock_now.now_us + 2 + below(percent(2) ? 3000 : 40));
 }
 
 static void

@@ -354,8 +354,8 @@ write_rrset(struct wr *w, const struct name *owner, const struct zone *z,
 	for (i = 0; i < VALUES; i++) {
 		if ((set.values >> (i ^ order) & 1) == 0)
 			continue;
-		write_head(
-		    w, owner, types[rrset].code, CLASS_IN, set.ttl_min * 60u);
+		write_head(w, owner, types[rrset].code, CLASS_IN,
+		    set.ttl_min * 60u);
 		write_rdata(w, rrset, i ^ order);
 		count++;
 	}
@@ -363,8 +363,8 @@ write_rrset(struct wr *w, const struct name *owner, const struct zone *z,
 }
 
 unsigned
-zone_write_name(
-    struct wr *w, const struct zone *z, unsigned zone, unsigned name)
+zone_write_name(struct wr *w, const struct zone *z, unsigned zone,
+    unsigned name)
 {
 	unsigned rrset, count = 0;
 
@@ -406,8 +406,8 @@ exists(const struct zone *z, unsigned name)
 }
 
 unsigned
-zone_write_answer(
-    struct wr *w, const struct zone *z, const struct msg *m, enum rcode *rcode)
+zone_write_answer(struct wr *w, const struct zone *z, const struct msg *m,
+    enum rcode *rcode)
 {
 	unsigned zone, name = zone_find(&m->zone, &zone);
 	unsigned rrset = find_rrset(m->zone_type);
@@ -504,8 +504,8 @@ read_rr(struct rd *r, unsigned zone, struct zone_rr *out, struct name *rdata,
 	if (has_target(out->rrset))
 		name_read(&rr.rdata, rdata);
 	else
-		memcpy(
-		    rdata->data, rd_bytes(&rr.rdata, rdata->len), rdata->len);
+		memcpy(rdata->data, rd_bytes(&rr.rdata, rdata->len),
+		    rdata->len);
 	must(rd_at_end(&rr.rdata) && rr.class != CLASS_ANY);
 	if (out->name >= NAMES)
 		return;
@@ -559,8 +559,8 @@ zone_check(const struct zone *z, const struct zone_update *u)
 }
 
 static void
-change_metadata(
-    struct zone *z, const struct zone_rr *rr, const struct name *rdata)
+change_metadata(struct zone *z, const struct zone_rr *rr,
+    const struct name *rdata)
 {
 	const struct name *old = metadata(z, rr->name, rr->rrset);
 
@@ -688,8 +688,9 @@ zone_apply(struct zone *z, enum zone_flavour flavour, const uint8_t *data,
 			u->rrs[u->nrrs++] = *rr;
 			u->nprereqs += i < nprereqs;
 		} else if (i < nprereqs && rr->class == CLASS_IN) {
-			is_guard_met &= is_identical(
-			    metadata(z, rr->name, rr->rrset), &rdatas[i]);
+			is_guard_met &=
+			    is_identical(metadata(z, rr->name, rr->rrset),
+				&rdatas[i]);
 		}
 	}
 	if (rcode == RCODE_NOERROR)

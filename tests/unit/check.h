@@ -91,8 +91,8 @@ check_row_octets(const char *row, const void *got, size_t got_len,
 
 /* Like check_row_octets(), with up to 1024 expected octets given in hex. */
 static inline void
-check_row_hex(
-    const char *row, const void *got, size_t got_len, const char *want_hex)
+check_row_hex(const char *row, const void *got, size_t got_len,
+    const char *want_hex)
 {
 	uint8_t want[1024];
 	size_t want_len = hex_octets(want_hex, want, sizeof(want));

@@ -41,8 +41,8 @@ conf_build(struct conf *conf, size_t ntargets, struct conf_client *clients,
 		conf_build_group(&conf_table_target, &conf->targets[i],
 		    sizeof(conf->targets[i]));
 	for (i = 0; i < nclients; i++)
-		conf_build_group(
-		    &conf_table_client, &clients[i], sizeof(clients[i]));
+		conf_build_group(&conf_table_client, &clients[i],
+		    sizeof(clients[i]));
 	conf->ntargets = ntargets;
 	conf->clients = clients;
 	conf->nclients = nclients;

@@ -40,8 +40,8 @@ build_long_name(size_t len, struct name *n)
 
 /* Initialises a key. A mac_min of 0 requires the full MAC. */
 static inline void
-build_tsig(
-    struct conf_tsig *t, const char *name, const char *alg, uint8_t mac_min)
+build_tsig(struct conf_tsig *t, const char *name, const char *alg,
+    uint8_t mac_min)
 {
 	memset(t, 0, sizeof(*t));
 	build_name(name, &t->name);

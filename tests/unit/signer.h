@@ -158,8 +158,8 @@ build_digest_input(struct build_out *d, const uint8_t *msg, size_t len,
 	}
 	if (s->between != NULL)
 		build_put(d, s->between->data, s->between->len);
-	build_uint(
-	    d, s->is_header_id_hashed ? id : id + (unsigned)s->id_off, 2);
+	build_uint(d, s->is_header_id_hashed ? id : id + (unsigned)s->id_off,
+	    2);
 	build_put(d, msg + 2, 8);
 	build_uint(d, build_u16_at(msg, 10) + (unsigned)s->arcount_off, 2);
 	build_put(d, msg + 12, len - 12);
@@ -280,8 +280,8 @@ build_stream_init(struct build_stream *chain, const struct mac *request)
  * unsigned messages exceed BUILD_UNSIGNED_MAX.
  */
 static inline bool
-build_stream_add(
-    struct build_stream *chain, struct build_out *o, struct tsig_spec s)
+build_stream_add(struct build_stream *chain, struct build_out *o,
+    struct tsig_spec s)
 {
 	struct build_out between = {chain->between, chain->between_len};
 	struct mac prior = chain->prior;

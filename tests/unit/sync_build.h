@@ -98,8 +98,8 @@ rr_of(const struct name *owner, const char *text)
 /* Returns the record of a name's stamp, or of the marker if name is NULL. It is
  * valid until the next call. */
 static inline struct rr
-metadata_rr(
-    const struct name *name, const struct stamp *s, const struct marker *m)
+metadata_rr(const struct name *name, const struct stamp *s,
+    const struct marker *m)
 {
 	static uint8_t buf[DNS_MSG_MAX];
 	struct name_hash hash;
@@ -157,8 +157,8 @@ stamp_rr(const struct name *name, const char *text)
 
 /* Adds the stamp and the records of sync_host to a comparison. */
 static inline void
-transfer_host(
-    struct diff *d, size_t target, const char *stamp, const char *records)
+transfer_host(struct diff *d, size_t target, const char *stamp,
+    const char *records)
 {
 	if (*stamp != '\0')
 		transfer_rr(d, target, stamp_rr(&sync_host, stamp));

@@ -265,8 +265,8 @@ host_text(const struct addr *addr, char buf[INET6_ADDRSTRLEN])
 
 	if (addr->sa.sa_family != AF_INET && addr->sa.sa_family != AF_INET6)
 		return "unknown";
-	return inet_ntop(
-	    addr->sa.sa_family, host_bytes(addr, &len), buf, INET6_ADDRSTRLEN);
+	return inet_ntop(addr->sa.sa_family, host_bytes(addr, &len), buf,
+	    INET6_ADDRSTRLEN);
 }
 
 const char *

@@ -97,8 +97,8 @@ log_init(enum log_level max, enum log_format format)
 	 * O_NONBLOCK does not affect the shell's file description.
 	 */
 	if (terminal != NULL)
-		fd = open(
-		    terminal, O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+		fd = open(terminal,
+		    O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
 	if (fd != -1)
 		sink.fd = fd;
 }
@@ -172,8 +172,8 @@ level_of(unsigned kind)
 }
 
 static void
-format_stderr(
-    struct sbuf *line, enum log_level level, const char *role, const char *text)
+format_stderr(struct sbuf *line, enum log_level level, const char *role,
+    const char *text)
 {
 	struct timespec now;
 	char when[32];
@@ -194,8 +194,8 @@ format_stderr(
 }
 
 static void
-format_syslog(
-    struct sbuf *line, enum log_level level, const char *role, const char *text)
+format_syslog(struct sbuf *line, enum log_level level, const char *role,
+    const char *text)
 {
 	time_t now = (time_t)wall_s();
 	char when[32];
@@ -325,8 +325,8 @@ write_queued(void)
 		ring_peek(&queue.ring, 0, &entry, sizeof(entry));
 		ring_peek(&queue.ring, sizeof(entry), buf, entry.len);
 		buf[entry.len] = '\0';
-		n = write_to_sink(
-		    buf + queue.written, entry.len - queue.written);
+		n = write_to_sink(buf + queue.written,
+		    entry.len - queue.written);
 		if (n == -1 &&
 		    (errno == EAGAIN || errno == ENOBUFS || errno == EINTR))
 			return;
@@ -487,8 +487,8 @@ log_reserve(size_t account, size_t size)
 void
 log_record_reserved(size_t account, const char *text)
 {
-	emit_line(
-	    LOG_RECORD, sink.role, text, &queue.accounts[account % ACCOUNTS]);
+	emit_line(LOG_RECORD, sink.role, text,
+	    &queue.accounts[account % ACCOUNTS]);
 }
 
 void
@@ -500,8 +500,8 @@ log_unreserve(size_t account, size_t size)
 }
 
 bool
-log_packet_text(
-    const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX])
+log_packet_text(const struct log_packet *packet, size_t len,
+    char text[LOG_LINE_MAX])
 {
 	size_t i, n = len - offsetof(struct log_packet, text);
 

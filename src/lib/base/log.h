@@ -55,8 +55,8 @@ struct log_packet {
  * Copies the text of a packet of len bytes, replacing anything but printable
  * ASCII with "?". Returns false if the packet is invalid.
  */
-bool log_packet_text(
-    const struct log_packet *packet, size_t len, char text[LOG_LINE_MAX]);
+bool log_packet_text(const struct log_packet *packet, size_t len,
+    char text[LOG_LINE_MAX]);
 
 /* Starts logging to stderr, for levels up to max. */
 void log_init(enum log_level max, enum log_format format);
@@ -125,8 +125,8 @@ uint64_t log_dropped(void);
  * Returns true at most once in 10 seconds, and then sets *suppressed to the
  * number of calls denied since the last success.
  */
-bool log_rate_allow(
-    struct log_rate *rate, uint64_t now_us, unsigned *suppressed);
+bool log_rate_allow(struct log_rate *rate, uint64_t now_us,
+    unsigned *suppressed);
 
 /* Shorthands for log_line() at each level. */
 #define log_error(...) log_line(LEVEL_ERROR, __VA_ARGS__)

@@ -29,8 +29,8 @@ thread_start(struct thread *thread, void (*run)(void *arg), void *arg)
 		sigfillset(&all);
 		(void)pthread_sigmask(SIG_SETMASK, &all, &old);
 		if (error == 0)
-			error = pthread_create(
-			    &thread->id, &attr, thread_main, thread);
+			error = pthread_create(&thread->id, &attr, thread_main,
+			    thread);
 		(void)pthread_sigmask(SIG_SETMASK, &old, NULL);
 		(void)pthread_attr_destroy(&attr);
 	}

@@ -154,8 +154,8 @@ bool
 conf_serves_zone(const struct conf *conf, const struct conf_target *target,
     const struct name *zone)
 {
-	return targets_contain(
-	    conf_zone_targets(conf, zone), (size_t)(target - conf->targets));
+	return targets_contain(conf_zone_targets(conf, zone),
+	    (size_t)(target - conf->targets));
 }
 
 size_t
@@ -225,8 +225,8 @@ prefix_set_sort(struct prefix_set *set)
 	    compare_prefixes);
 	/* A prefix sorts before the prefixes that it contains. */
 	for (i = 1; i < set->count; i++) {
-		if (!prefix_contains(
-			&set->prefixes[kept], &set->prefixes[i].addr))
+		if (!prefix_contains(&set->prefixes[kept],
+			&set->prefixes[i].addr))
 			set->prefixes[++kept] = set->prefixes[i];
 	}
 	set->count = kept + 1;
@@ -297,8 +297,8 @@ conf_select_target(const struct conf *conf, const char *text)
 }
 
 const char *
-conf_target_address(
-    const struct conf_target *target, char buf[CONF_ADDRESS_TEXT_MAX])
+conf_target_address(const struct conf_target *target,
+    char buf[CONF_ADDRESS_TEXT_MAX])
 {
 	if (target->host[0] == '\0')
 		return addr_text(&target->addr, buf);

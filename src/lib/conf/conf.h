@@ -205,8 +205,8 @@ struct conf_sink {
 struct conf *conf_new(void);
 /* Parses and validates a file (ddns-mux.conf(5)) into an empty conf. Returns
  * false after reporting the errors to sink; conf can then only be freed. */
-bool conf_load(
-    struct conf *conf, const char *file, const struct conf_sink *sink);
+bool conf_load(struct conf *conf, const char *file,
+    const struct conf_sink *sink);
 /* Opens file for conf_load_copy(). Returns the descriptor, or -1 with errno. */
 int conf_open(const char *file);
 /*
@@ -215,8 +215,8 @@ int conf_open(const char *file);
  * in diagnostics. Returns false after reporting the errors to sink; conf can
  * then only be freed.
  */
-bool conf_load_copy(
-    struct conf *conf, const char *file, int fd, const struct conf_sink *sink);
+bool conf_load_copy(struct conf *conf, const char *file, int fd,
+    const struct conf_sink *sink);
 /*
  * Copies the setting "user" of file into user (size bytes). Included files are
  * sought beside file, and then in CONF_DIR_DEFAULT. Copies the default if the
@@ -228,30 +228,30 @@ void conf_shrink(struct conf *conf);
 /* Erases the secrets and frees conf, which may be NULL. */
 void conf_free(struct conf *conf);
 /* Returns the client key with this lowercase name, or NULL. */
-const struct conf_client *conf_find_client(
-    const struct conf *conf, const struct name *name);
+const struct conf_client *conf_find_client(const struct conf *conf,
+    const struct name *name);
 
 /* Returns the target with this name, ignoring case, or NULL. */
-const struct conf_target *conf_find_target(
-    const struct conf *conf, const char *name);
+const struct conf_target *conf_find_target(const struct conf *conf,
+    const char *name);
 
 /* Returns the target that an operand denotes: the one with this name, or else
  * the only one with this IP address and port (default 53), or NULL. */
-const struct conf_target *conf_select_target(
-    const struct conf *conf, const char *text);
+const struct conf_target *conf_select_target(const struct conf *conf,
+    const char *text);
 
 #define CONF_ADDRESS_TEXT_MAX (ADDR_HOST_SIZE + 6)
 
 /* Formats a target's host name or IP address, and its port. Returns buf. */
-const char *conf_target_address(
-    const struct conf_target *target, char buf[CONF_ADDRESS_TEXT_MAX]);
+const char *conf_target_address(const struct conf_target *target,
+    char buf[CONF_ADDRESS_TEXT_MAX]);
 /* Returns whether a server would select the same view for both targets, that
  * is, whether they have the same key name and source_address. */
-bool conf_is_same_view(
-    const struct conf_target *a, const struct conf_target *b);
+bool conf_is_same_view(const struct conf_target *a,
+    const struct conf_target *b);
 /* Returns the listen address that receives what is sent to addr, or NULL. */
-const struct addr *conf_find_listener(
-    const struct conf *conf, const struct addr *addr);
+const struct addr *conf_find_listener(const struct conf *conf,
+    const struct addr *addr);
 
 /* Returns whether any target has a source_address. */
 bool conf_has_source_address(const struct conf *conf);
@@ -300,8 +300,8 @@ bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 bool conf_is_metadata_of(const struct name *zone, const struct name *name);
 
 /* Returns the innermost zone of the set that contains name, or NULL. */
-const struct name *zone_set_find(
-    const struct zone_set *set, const struct name *name);
+const struct name *zone_set_find(const struct zone_set *set,
+    const struct name *name);
 /* Returns whether the set is empty or contains name or an ancestor of it. */
 bool zone_set_covers(const struct zone_set *set, const struct name *name);
 /* Sorts the set and removes duplicates. */

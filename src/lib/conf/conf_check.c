@@ -7,8 +7,8 @@ static const struct name root = {.len = 1};
 
 /* Returns the location, for diagnostics, of a member of a list's nth group. */
 static const config_setting_t *
-locate_setting(
-    struct conf_ctx *ctx, const char *list, size_t nth, const char *name)
+locate_setting(struct conf_ctx *ctx, const char *list, size_t nth,
+    const char *name)
 {
 	return conf_setting_member(
 	    conf_setting_item(config_lookup(&ctx->tree, list), nth), name);
@@ -29,8 +29,8 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 			continue;
 		if (j < i)
 			conf_diag_error(ctx,
-			    conf_setting_item(
-				config_lookup(&ctx->tree, name), i),
+			    conf_setting_item(config_lookup(&ctx->tree, name),
+				i),
 			    "duplicate address %s in \"%s\"",
 			    addr_text(&addrs[i], buf), name);
 	}
@@ -218,8 +218,8 @@ struct quorum {
 
 /* Checks that enough targets serve a zone; NULL means any unlisted zone. */
 static void
-check_zone_quorum(
-    struct conf_ctx *ctx, const struct quorum *quorum, const struct name *zone)
+check_zone_quorum(struct conf_ctx *ctx, const struct quorum *quorum,
+    const struct name *zone)
 {
 	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
 	char buf[NAME_TEXT_MAX];
@@ -495,8 +495,8 @@ conf_check(struct conf_ctx *ctx)
 
 	if (config_lookup(&ctx->tree, "listen_udp") == NULL &&
 	    config_lookup(&ctx->tree, "listen_tcp") == NULL)
-		conf_diag_error(
-		    ctx, NULL, "\"listen_udp\" or \"listen_tcp\" is missing");
+		conf_diag_error(ctx, NULL,
+		    "\"listen_udp\" or \"listen_tcp\" is missing");
 	else if (conf->nlisten_udp + conf->nlisten_tcp == 0 && !ctx->has_error)
 		conf_diag_error(ctx, NULL,
 		    "no address in \"listen_udp\" or \"listen_tcp\"");
@@ -509,16 +509,16 @@ conf_check(struct conf_ctx *ctx)
 		if (required > CONF_TARGETS_MAX || required <= per_key.required)
 			continue;
 		per_key.required = required;
-		per_key.at = locate_setting(
-		    ctx, "incoming_tsig", i, "require_confirmation");
+		per_key.at = locate_setting(ctx, "incoming_tsig", i,
+		    "require_confirmation");
 	}
 	/*
 	 * Workers use binary search, so key names must be sorted and unique.
 	 * From here on, indexes no longer match the order in the file.
 	 */
 	if (conf->nclients > 0)
-		qsort(
-		    clients, conf->nclients, sizeof(*clients), compare_clients);
+		qsort(clients, conf->nclients, sizeof(*clients),
+		    compare_clients);
 	for (i = 1; i < conf->nclients; i++) {
 		const struct name *name = &clients[i].tsig.name;
 

@@ -9,8 +9,8 @@
 
 /* libconfig 1.5 omits the include directory from file names. */
 const char *
-conf_diag_path(
-    const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX])
+conf_diag_path(const struct conf_ctx *ctx, const char *source,
+    char buf[PATH_MAX])
 {
 	size_t len = ctx->file_dir != NULL ? strlen(ctx->file_dir) : 0;
 
@@ -48,8 +48,8 @@ conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
 }
 
 void
-conf_diag_error_at_line(
-    struct conf_ctx *ctx, const char *file, unsigned line, const char *message)
+conf_diag_error_at_line(struct conf_ctx *ctx, const char *file, unsigned line,
+    const char *message)
 {
 	ctx->has_error = true;
 	ctx->sink->report(ctx->sink->arg, CONF_ERROR, file, line, message);
@@ -61,8 +61,8 @@ conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode)
 {
 	int is_allowed = 0;
 
-	(void)config_lookup_bool(
-	    &ctx->tree, "allow_world_readable_secrets", &is_allowed);
+	(void)config_lookup_bool(&ctx->tree, "allow_world_readable_secrets",
+	    &is_allowed);
 	return (mode & S_IROTH) != 0 && !is_allowed;
 }
 
@@ -71,8 +71,8 @@ conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode)
  * that it reads. Consecutive settings of one file cause only one error.
  */
 void
-conf_diag_check_mode(
-    struct conf_ctx *ctx, const config_setting_t *at, bool is_key)
+conf_diag_check_mode(struct conf_ctx *ctx, const config_setting_t *at,
+    bool is_key)
 {
 	const char *source = config_setting_source_file(at);
 	char path[PATH_MAX];
@@ -89,8 +89,8 @@ conf_diag_check_mode(
 		return;
 	ctx->is_mode_reported = true;
 	if ((ctx->mode & (S_IWGRP | S_IWOTH)) != 0)
-		conf_diag_error(
-		    ctx, at, "file is group- or world-writable; run chmod 640");
+		conf_diag_error(ctx, at,
+		    "file is group- or world-writable; run chmod 640");
 	else if (is_key && conf_diag_is_exposed(ctx, ctx->mode))
 		conf_diag_error(ctx, at,
 		    "file contains a secret and is world-readable; run chmod "

@@ -103,8 +103,8 @@ gains_zone(const struct conf *old, const struct conf *new, const char *target,
 }
 
 static void
-compare_targets(
-    struct diff *diff, const struct conf *old, const struct conf *new)
+compare_targets(struct diff *diff, const struct conf *old,
+    const struct conf *new)
 {
 	const char *advice = conf_has_unsynced_zones(new) ? FILL_ADVICE : "";
 	char prefix[CONF_NAME_MAX + 32];
@@ -131,15 +131,15 @@ compare_targets(
 		if (a->tsig.is_unsigned || b->tsig.is_unsigned)
 			continue;
 		strlcat(prefix, "tsig ", sizeof(prefix));
-		compare_group(
-		    diff, prefix, &conf_table_tsig, &a->tsig, &b->tsig);
+		compare_group(diff, prefix, &conf_table_tsig, &a->tsig,
+		    &b->tsig);
 		compare_secret(diff, prefix, &a->tsig, &b->tsig);
 	}
 }
 
 static void
-compare_clients(
-    struct diff *diff, const struct conf *old, const struct conf *new)
+compare_clients(struct diff *diff, const struct conf *old,
+    const struct conf *new)
 {
 	char name_buf[NAME_TEXT_MAX], prefix[NAME_TEXT_MAX + 16];
 	size_t i;
@@ -148,8 +148,8 @@ compare_clients(
 		const struct name *name = &old->clients[i].tsig.name;
 
 		if (conf_find_client(new, name) == NULL)
-			emit(
-			    diff, "key %s: removed", name_text(name, name_buf));
+			emit(diff, "key %s: removed",
+			    name_text(name, name_buf));
 	}
 	for (i = 0; i < new->nclients; i++) {
 		const struct conf_client *b = &new->clients[i];

@@ -78,8 +78,8 @@ struct conf_setting {
 	size_t count_offset; /* of the field with the number of items */
 	size_t item_size;
 	/* Parses a string into the field. If NULL, the string is copied. */
-	void (*read)(
-	    struct conf_ctx *ctx, const config_setting_t *value, void *field);
+	void (*read)(struct conf_ctx *ctx, const config_setting_t *value,
+	    void *field);
 	/* Formats the field, or returns NULL to omit the setting. */
 	const char *(*text)(const void *field, char buf[CONF_TEXT_MAX]);
 };
@@ -90,8 +90,8 @@ struct conf_table {
 	const struct conf_setting *settings;
 	size_t nsettings;
 	/* Optional: handles interdependent settings after all are read. */
-	void (*end)(
-	    struct conf_ctx *ctx, const config_setting_t *group, void *base);
+	void (*end)(struct conf_ctx *ctx, const config_setting_t *group,
+	    void *base);
 };
 
 extern const struct conf_table conf_table_top; /* struct conf */
@@ -106,20 +106,20 @@ void conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
 #define conf_diag_error(ctx, at, ...) \
 	conf_diag_report(ctx, CONF_ERROR, at, __VA_ARGS__)
 /* Reports an error by line number. The message is not sanitised. */
-void conf_diag_error_at_line(
-    struct conf_ctx *ctx, const char *file, unsigned line, const char *message);
+void conf_diag_error_at_line(struct conf_ctx *ctx, const char *file,
+    unsigned line, const char *message);
 /*
  * Reports an error if the setting's file is group- or world-writable, or if
  * is_key and conf_diag_is_exposed().
  */
-void conf_diag_check_mode(
-    struct conf_ctx *ctx, const config_setting_t *at, bool is_key);
+void conf_diag_check_mode(struct conf_ctx *ctx, const config_setting_t *at,
+    bool is_key);
 /* Returns whether a file of this mode is too widely readable for a secret. */
 bool conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode);
 /* Returns the path for a libconfig source name (NULL: the main file). The
  * result is buf, source or ctx->file. */
-const char *conf_diag_path(
-    const struct conf_ctx *ctx, const char *source, char buf[PATH_MAX]);
+const char *conf_diag_path(const struct conf_ctx *ctx, const char *source,
+    char buf[PATH_MAX]);
 
 /* Parses a group into the zeroed struct at base, and applies defaults. Reports
  * each unknown, missing or invalid setting as an error. */
@@ -131,27 +131,27 @@ void *conf_setting_alloc(struct conf_ctx *ctx, const config_setting_t *at,
     size_t count, size_t size);
 /* Copies text into the configuration's block. Returns NULL, after reporting an
  * error, if the block is full. */
-char *conf_setting_strdup(
-    struct conf_ctx *ctx, const config_setting_t *at, const char *text);
+char *conf_setting_strdup(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *text);
 /*
  * Copies a path into the configuration's block, and resolves it against
  * ctx->dir if it is relative. Returns NULL, after reporting an error, if the
  * path is too long or the block is full.
  */
-char *conf_setting_path(
-    struct conf_ctx *ctx, const config_setting_t *at, const char *name);
+char *conf_setting_path(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *name);
 /*
  * Returns the nth element of a list, or the setting itself if it is not a list.
  * Indexes match those of the parsed field, invalid items included.
  */
-const config_setting_t *conf_setting_item(
-    const config_setting_t *setting, size_t nth);
+const config_setting_t *conf_setting_item(const config_setting_t *setting,
+    size_t nth);
 /* Returns a member of a group or, if it is absent, the group itself. */
-const config_setting_t *conf_setting_member(
-    const config_setting_t *group, const char *name);
+const config_setting_t *conf_setting_member(const config_setting_t *group,
+    const char *name);
 /* Returns the items of a list field in the struct at base, and sets *count. */
-const void *conf_setting_items(
-    const struct conf_setting *def, const void *base, size_t *count);
+const void *conf_setting_items(const struct conf_setting *def, const void *base,
+    size_t *count);
 /* Returns a member's string value, or NULL if absent or not a string. */
 const char *conf_setting_text(const config_setting_t *group, const char *name);
 
@@ -159,8 +159,8 @@ const char *conf_setting_text(const config_setting_t *group, const char *name);
  * Parses a key's name, algorithm and secret into a struct conf_tsig
  * (ddns-mux.conf(5), "Key settings"). Reports errors and warnings to the sink.
  */
-void conf_tsig_read(
-    struct conf_ctx *ctx, const config_setting_t *group, void *tsig);
+void conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group,
+    void *tsig);
 
 /* Returns the algorithm as configured, or NULL if it was invalid. */
 const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);

@@ -76,8 +76,8 @@ skip_space(struct lexer *lex)
 			lex->at += 2;
 			skip_until(lex, "*/");
 			if (*lex->at == '\0')
-				return lexer_fail(
-				    lex, start, "unterminated comment");
+				return lexer_fail(lex, start,
+				    "unterminated comment");
 			lex->at += 2;
 		} else {
 			return true;
@@ -128,8 +128,8 @@ add_key(struct search *search, const char *name, const char *algorithm,
 	struct name parsed;
 
 	if (secret == NULL)
-		return lexer_fail(
-		    &search->lex, search->lex.line, "no secret in this key");
+		return lexer_fail(&search->lex, search->lex.line,
+		    "no secret in this key");
 	if (search->wanted != NULL && (!name_from_text(name, &parsed) ||
 					  !name_eq(&parsed, search->wanted))) {
 		search->other = name;
@@ -339,8 +339,8 @@ read_text(const struct conf_ctx *ctx, const char *path,
 /* Returns whether a key file was not found beside the installed configuration.
  * It may still exist beside the copy that is being checked. */
 static bool
-is_missing_for_copy(
-    const struct conf_ctx *ctx, const config_setting_t *at, const char *path)
+is_missing_for_copy(const struct conf_ctx *ctx, const config_setting_t *at,
+    const char *path)
 {
 	struct stat st;
 
@@ -372,8 +372,8 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 		return true;
 	}
 	if (!parse_keys(&search)) {
-		conf_diag_error_at_line(
-		    ctx, path, search.lex.error_line, search.lex.error);
+		conf_diag_error_at_line(ctx, path, search.lex.error_line,
+		    search.lex.error);
 		return false;
 	}
 	if (out->secret == NULL)

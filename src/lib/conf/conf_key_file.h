@@ -18,7 +18,7 @@ struct conf_key_file {
  * the values. Returns NULL on success. Returns an error message if the file is
  * unreadable, too large, group- or world-writable, or malformed.
  */
-const char *conf_key_file_read_single(
-    const char *path, struct conf_key_file *out);
+const char *conf_key_file_read_single(const char *path,
+    struct conf_key_file *out);
 
 #endif

@@ -184,8 +184,8 @@ conf_load(struct conf *conf, const char *file, const struct conf_sink *sink)
 }
 
 bool
-conf_load_copy(
-    struct conf *conf, const char *file, int fd, const struct conf_sink *sink)
+conf_load_copy(struct conf *conf, const char *file, int fd,
+    const struct conf_sink *sink)
 {
 	conf->is_copy = true;
 	return load(conf, file, fd, sink);

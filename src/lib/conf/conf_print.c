@@ -29,8 +29,8 @@ print_quoted(FILE *out, const char *text)
 
 /* Returns the text of a field, or NULL if the setting is to be omitted. */
 static const char *
-format_field(
-    const struct conf_setting *def, const void *field, char buf[CONF_TEXT_MAX])
+format_field(const struct conf_setting *def, const void *field,
+    char buf[CONF_TEXT_MAX])
 {
 	return def->text != NULL ? def->text(field, buf)
 				 : *(char *const *)field;
@@ -40,8 +40,8 @@ static void print_group(FILE *out, const struct conf_table *table,
     const void *base, unsigned depth);
 
 void
-conf_print_value(
-    FILE *out, const struct conf_setting *def, const void *base, unsigned depth)
+conf_print_value(FILE *out, const struct conf_setting *def, const void *base,
+    unsigned depth)
 {
 	const void *field = (const char *)base + def->offset;
 	const struct conf_keyword *keyword = def->keywords;
@@ -77,8 +77,8 @@ conf_print_value(
 		fputc('[', out);
 		for (i = 0; i < n; i++) {
 			fputs(i > 0 ? ", " : " ", out);
-			print_quoted(
-			    out, def->text(items + i * def->item_size, buf));
+			print_quoted(out,
+			    def->text(items + i * def->item_size, buf));
 		}
 		if (n == 0 && def->def_text != NULL)
 			fprintf(out, " %s", def->def_text);
@@ -99,8 +99,8 @@ conf_print_value(
 }
 
 static void
-print_settings(
-    FILE *out, const struct conf_table *table, const void *base, unsigned depth)
+print_settings(FILE *out, const struct conf_table *table, const void *base,
+    unsigned depth)
 {
 	char buf[CONF_TEXT_MAX];
 	size_t i;
@@ -120,8 +120,8 @@ print_settings(
 }
 
 static void
-print_group(
-    FILE *out, const struct conf_table *table, const void *base, unsigned depth)
+print_group(FILE *out, const struct conf_table *table, const void *base,
+    unsigned depth)
 {
 	fputs("{\n", out);
 	print_settings(out, table, base, depth + 1);
@@ -136,8 +136,8 @@ conf_print(const struct conf *conf, FILE *out)
 }
 
 static void
-add_listeners(
-    struct sbuf *out, const struct addr *addrs, size_t count, const char *proto)
+add_listeners(struct sbuf *out, const struct addr *addrs, size_t count,
+    const char *proto)
 {
 	char addr[ADDR_TEXT_MAX];
 	size_t i;

@@ -85,8 +85,8 @@ read_value(struct conf_ctx *ctx, const struct conf_setting *def,
 	} else if (def->read != NULL) {
 		def->read(ctx, value, field);
 	} else if (!def->is_checked_only) {
-		*(char **)field = conf_setting_strdup(
-		    ctx, value, config_setting_get_string(value));
+		*(char **)field = conf_setting_strdup(ctx, value,
+		    config_setting_get_string(value));
 	}
 }
 
@@ -107,8 +107,8 @@ conf_setting_member(const config_setting_t *group, const char *name)
 }
 
 const void *
-conf_setting_items(
-    const struct conf_setting *def, const void *base, size_t *count)
+conf_setting_items(const struct conf_setting *def, const void *base,
+    size_t *count)
 {
 	const char *field = (const char *)base + def->offset;
 	const void *items = field;
@@ -221,8 +221,8 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 }
 
 void *
-conf_setting_alloc(
-    struct conf_ctx *ctx, const config_setting_t *at, size_t count, size_t size)
+conf_setting_alloc(struct conf_ctx *ctx, const config_setting_t *at,
+    size_t count, size_t size)
 {
 	struct conf *conf = ctx->conf;
 	size_t align = _Alignof(max_align_t);
@@ -240,8 +240,8 @@ conf_setting_alloc(
 }
 
 char *
-conf_setting_strdup(
-    struct conf_ctx *ctx, const config_setting_t *at, const char *text)
+conf_setting_strdup(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *text)
 {
 	size_t len = strlen(text) + 1;
 	char *copy = conf_setting_alloc(ctx, at, len, 1);
@@ -250,8 +250,8 @@ conf_setting_strdup(
 }
 
 char *
-conf_setting_path(
-    struct conf_ctx *ctx, const config_setting_t *at, const char *name)
+conf_setting_path(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *name)
 {
 	const char *dir = name[0] == '/' ? "" : ctx->dir;
 	const char *slash = name[0] == '/' || strcmp(dir, "/") == 0 ? "" : "/";

@@ -34,16 +34,16 @@ read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 
 /* Sets host and addr; the field is the whole struct conf_target. */
 static void
-read_target_address(
-    struct conf_ctx *ctx, const config_setting_t *value, void *field)
+read_target_address(struct conf_ctx *ctx, const config_setting_t *value,
+    void *field)
 {
 	const char *text = config_setting_get_string(value);
 	struct conf_target *target = field;
 	struct addr addr;
 
 	if (!addr_parse(text, CONF_PORT_DEFAULT, &addr) &&
-	    !addr_parse_host_name(
-		text, CONF_PORT_DEFAULT, target->host, &addr)) {
+	    !addr_parse_host_name(text, CONF_PORT_DEFAULT, target->host,
+		&addr)) {
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. \"192.0.2.1\", "
 		    "\"[2001:db8::1]:53\" or \"ns1.example.org\"",
@@ -74,8 +74,8 @@ address_text(const void *field, char buf[CONF_TEXT_MAX])
 }
 
 static void
-read_target_source(
-    struct conf_ctx *ctx, const config_setting_t *value, void *field)
+read_target_source(struct conf_ctx *ctx, const config_setting_t *value,
+    void *field)
 {
 	const char *text = config_setting_get_string(value);
 	struct prefix prefix;
@@ -105,8 +105,8 @@ target_source_text(const void *field, char buf[CONF_TEXT_MAX])
 }
 
 static void
-read_target_name(
-    struct conf_ctx *ctx, const config_setting_t *value, void *field)
+read_target_name(struct conf_ctx *ctx, const config_setting_t *value,
+    void *field)
 {
 	const char *text = config_setting_get_string(value);
 	size_t len = strlen(text);

@@ -14,8 +14,8 @@
  * hmac-md5. Returns NULL after reporting an error.
  */
 static const struct hmac_alg *
-find_algorithm(
-    struct conf_ctx *ctx, const config_setting_t *at, const char *text)
+find_algorithm(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *text)
 {
 	const struct hmac_alg *alg = hmac_alg_by_text(text);
 	char buf[256];
@@ -73,8 +73,8 @@ read_secret(struct conf_ctx *ctx, const config_setting_t *at,
 	if (out->secret == NULL)
 		return;
 	if (!base64_decode(base64, len, out->secret, len, &out->secret_len))
-		conf_diag_error(
-		    ctx, at, "%s: the secret is not base64", origin);
+		conf_diag_error(ctx, at, "%s: the secret is not base64",
+		    origin);
 	else if (strcmp(base64, CONF_PLACEHOLDER) == 0)
 		ctx->conf->is_masked = true;
 	else if (out->secret_len < SECRET_LEN_MIN)

@@ -19,7 +19,7 @@ const char *histogram_bound(unsigned bucket);
 
 /* Returns histogram_bound() of the bucket that contains the given percentile,
  * or NULL if the histogram is empty. The counts are not cumulative. */
-const char *histogram_quantile(
-    const uint64_t buckets[HISTOGRAM_BUCKETS], unsigned percent);
+const char *histogram_quantile(const uint64_t buckets[HISTOGRAM_BUCKETS],
+    unsigned percent);
 
 #endif

@@ -76,8 +76,8 @@ problem_text_print_json(struct json *json, const struct problem_list *list)
 		json_uint(json, "at", entry->at_s);
 		json_uint(json, "count", entry->count);
 		json_string(json, "name", name_text(&entry->name, text));
-		json_string(
-		    json, "requested_address", address_text(entry, text));
+		json_string(json, "requested_address",
+		    address_text(entry, text));
 		json_string(json, "key", key_text(entry, text));
 		json_string(json, "cause", counters_name(entry->cause));
 		json_string(json, "reason", entry->reason);
@@ -125,8 +125,8 @@ problem_text_import(char *line, struct problem_entry *entry)
 	while (entry->cause < STAT_COUNT &&
 	       strcmp(counters_name(entry->cause), fields[FIELD_CAUSE]) != 0)
 		entry->cause++;
-	snprintf(
-	    entry->reason, sizeof(entry->reason), "%s", fields[FIELD_REASON]);
+	snprintf(entry->reason, sizeof(entry->reason), "%s",
+	    fields[FIELD_REASON]);
 	return entry->cause < STAT_COUNT &&
 	       name_from_text(fields[FIELD_NAME], &entry->name) &&
 	       (fields[FIELD_ADDRESS][0] == '\0' ||

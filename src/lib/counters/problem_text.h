@@ -21,8 +21,8 @@
 void problem_text_print(FILE *out, const struct problem_list *list, size_t max,
     void (*print)(FILE *out, const char *text));
 /* Adds the member "problems", an array of all entries, to an object. */
-void problem_text_print_json(
-    struct json *json, const struct problem_list *list);
+void problem_text_print_json(struct json *json,
+    const struct problem_list *list);
 
 /* Writes all entries, a line each, for problem_text_import(). */
 void problem_text_export(FILE *out, const struct problem_list *list);

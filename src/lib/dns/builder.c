@@ -72,8 +72,8 @@ builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
 }
 
 void
-builder_add(
-    struct builder *builder, enum msg_section section, const struct rr *rr)
+builder_add(struct builder *builder, enum msg_section section,
+    const struct rr *rr)
 {
 	struct rd rdata = rr->rdata;
 	struct name name;
@@ -99,8 +99,8 @@ builder_add(
 	} else {
 		rdata_write(&builder->w, rr->type, rdata);
 	}
-	wr_patch_u16(
-	    &builder->w, start - 2, (unsigned)(builder->w.pos - start));
+	wr_patch_u16(&builder->w, start - 2,
+	    (unsigned)(builder->w.pos - start));
 }
 
 size_t

@@ -28,8 +28,8 @@ void builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
     const struct name *name, uint16_t type);
 /* Appends a record (RFC 1035 4.1.3). Sections must be written in order. If the
  * record does not fit or has malformed RDATA, builder_end() fails. */
-void builder_add(
-    struct builder *builder, enum msg_section section, const struct rr *rr);
+void builder_add(struct builder *builder, enum msg_section section,
+    const struct rr *rr);
 /* Completes the message, parses it into *msg, and returns its length in octets.
  * Returns 0 if it is too large or has malformed RDATA. */
 size_t builder_end(struct builder *builder, struct msg *msg);

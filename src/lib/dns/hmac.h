@@ -76,8 +76,8 @@ bool hmac_end(struct hmac *hmac, uint8_t mac[HMAC_MAC_MAX]);
 
 #define HMAC_SHA256_LEN 32
 /* Computes SHA-256 without a key (FIPS 180-4). Returns false on failure. */
-bool hmac_plain_sha256(
-    const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN]);
+bool hmac_plain_sha256(const void *data, size_t len,
+    uint8_t digest[HMAC_SHA256_LEN]);
 
 /* Returns whether two MACs of len octets are equal, in constant time. */
 bool hmac_is_equal(const uint8_t *a, const uint8_t *b, size_t len);

@@ -25,8 +25,8 @@ hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len)
 {
 	/* The parameter is not const in OpenSSL, but only read. */
 	OSSL_PARAM params[] = {
-	    OSSL_PARAM_construct_utf8_string(
-		OSSL_MAC_PARAM_DIGEST, (char *)(uintptr_t)digests[hash], 0),
+	    OSSL_PARAM_construct_utf8_string(OSSL_MAC_PARAM_DIGEST,
+		(char *)(uintptr_t)digests[hash], 0),
 	    OSSL_PARAM_construct_end(),
 	};
 	struct hmac *hmac = OPENSSL_zalloc(sizeof(*hmac));

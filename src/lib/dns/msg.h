@@ -92,8 +92,8 @@ enum msg_result { MSG_OK, MSG_SHORT, MSG_FORMERR };
 enum msg_result msg_parse(const uint8_t *wire, size_t len, struct msg *msg);
 /* Parses a locally built message, without the NAME_STEPS_PER_OCTET limit. The
  * results are those of msg_parse(). */
-enum msg_result msg_parse_trusted(
-    const uint8_t *wire, size_t len, struct msg *msg);
+enum msg_result msg_parse_trusted(const uint8_t *wire, size_t len,
+    struct msg *msg);
 
 /*
  * Appends an OPT record without options, with the upper bits of rcode
@@ -125,8 +125,8 @@ enum msg_answer msg_find_answer(const uint8_t *wire, size_t len, struct rr *rr);
  * Sets *soa and *serial from the response to an SOA query (RFC 1035 3.3.13).
  * Returns false if the response is malformed, has no AA, or lacks the record.
  */
-bool msg_find_soa(
-    const uint8_t *data, size_t len, struct rr *soa, uint32_t *serial);
+bool msg_find_soa(const uint8_t *data, size_t len, struct rr *soa,
+    uint32_t *serial);
 /* Returns the SERIAL of an SOA record (RFC 1035 3.3.13), or 0 if malformed. */
 uint32_t msg_soa_serial(const struct rr *soa);
 

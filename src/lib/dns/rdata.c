@@ -114,8 +114,8 @@ find_checked_layout(uint16_t type)
 		return layout;
 	if (type >= TYPE_PRIVATE_FIRST && type <= TYPE_PRIVATE_LAST)
 		return "*";
-	return find_layout(
-	    opaque_types, sizeof(opaque_types) / sizeof(opaque_types[0]), type);
+	return find_layout(opaque_types,
+	    sizeof(opaque_types) / sizeof(opaque_types[0]), type);
 }
 
 /* Rejects pointers, which would be wrong in a copy of opaque RDATA. */
@@ -300,8 +300,8 @@ rdata_is_server_generated(uint16_t type)
 
 /* Sets writer->failed if the RDATA is malformed. */
 static void
-write_fields(
-    struct wr *writer, uint16_t type, struct rd rdata, bool is_canonical)
+write_fields(struct wr *writer, uint16_t type, struct rd rdata,
+    bool is_canonical)
 {
 	const char *field = rdata_layout(type);
 	bool is_opaque = *field == '\0';

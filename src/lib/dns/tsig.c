@@ -148,8 +148,8 @@ tsig_len(const struct tsig_params *params)
 }
 
 void
-tsig_write_record(
-    struct wr *writer, const struct tsig_params *params, const struct mac *mac)
+tsig_write_record(struct wr *writer, const struct tsig_params *params,
+    const struct mac *mac)
 {
 	unsigned arcount = (unsigned)writer->base[10] << 8 | writer->base[11];
 	uint16_t other = other_len(params);

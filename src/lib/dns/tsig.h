@@ -76,8 +76,8 @@ enum tsig_result {
  * msg_parse() accepted. Returns false if the record is malformed. *tsig points
  * into wire.
  */
-bool tsig_parse(
-    const uint8_t *wire, size_t len, size_t start, struct tsig *tsig);
+bool tsig_parse(const uint8_t *wire, size_t len, size_t start,
+    struct tsig *tsig);
 
 /*
  * Checks MAC, time and truncation, in this order (RFC 8945 5.2). start is the
@@ -115,11 +115,11 @@ size_t tsig_len(const struct tsig_params *params);
  * increments ARCOUNT and sets *mac. The message ID becomes the Original ID.
  * Sets writer->failed on overflow or a libcrypto error.
  */
-void tsig_write(
-    struct wr *writer, const struct tsig_params *params, struct mac *mac);
+void tsig_write(struct wr *writer, const struct tsig_params *params,
+    struct mac *mac);
 /* Appends a TSIG record with a precomputed MAC (RFC 8945 4.2) to the message in
  * writer, and increments ARCOUNT. Sets writer->failed on overflow. */
-void tsig_write_record(
-    struct wr *writer, const struct tsig_params *params, const struct mac *mac);
+void tsig_write_record(struct wr *writer, const struct tsig_params *params,
+    const struct mac *mac);
 
 #endif

@@ -14,16 +14,16 @@ save_prior_mac(struct tsig_stream *stream, const struct tsig *tsig)
 }
 
 void
-tsig_stream_init_verify(
-    struct tsig_stream *stream, struct hmac *hmac, const struct tsig *first)
+tsig_stream_init_verify(struct tsig_stream *stream, struct hmac *hmac,
+    const struct tsig *first)
 {
 	stream->hmac = hmac;
 	save_prior_mac(stream, first);
 }
 
 void
-tsig_stream_init_sign(
-    struct tsig_stream *stream, struct hmac *hmac, const struct mac *first)
+tsig_stream_init_sign(struct tsig_stream *stream, struct hmac *hmac,
+    const struct mac *first)
 {
 	*stream = (struct tsig_stream){.hmac = hmac, .prior = *first};
 }
@@ -37,13 +37,13 @@ begin_mac(struct tsig_stream *stream)
 	return stream->nunsigned > 0 ||
 	       (hmac_begin(stream->hmac) &&
 		   hmac_add(stream->hmac, len, sizeof(len)) &&
-		   hmac_add(
-		       stream->hmac, stream->prior.data, stream->prior.len));
+		   hmac_add(stream->hmac, stream->prior.data,
+		       stream->prior.len));
 }
 
 enum tsig_result
-tsig_stream_add_unsigned(
-    struct tsig_stream *stream, const uint8_t *wire, size_t len)
+tsig_stream_add_unsigned(struct tsig_stream *stream, const uint8_t *wire,
+    size_t len)
 {
 	if (stream->nunsigned == TSIG_UNSIGNED_MAX)
 		return TSIG_BADSIG;
@@ -67,8 +67,8 @@ compute_mac(struct tsig_stream *stream, const uint8_t header[DNS_HEADER_LEN],
 	wr_u16(&writer, fudge_s);
 	return begin_mac(stream) &&
 	       hmac_add(stream->hmac, header, DNS_HEADER_LEN) &&
-	       hmac_add(
-		   stream->hmac, wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN) &&
+	       hmac_add(stream->hmac, wire + DNS_HEADER_LEN,
+		   len - DNS_HEADER_LEN) &&
 	       hmac_add(stream->hmac, timers, sizeof(timers)) &&
 	       hmac_end(stream->hmac, mac);
 }

@@ -23,11 +23,11 @@ struct tsig_stream {
 
 /* Starts verifying a stream, given the TSIG of its first message, which
  * tsig_verify() has accepted. All later MACs must have the same length. */
-void tsig_stream_init_verify(
-    struct tsig_stream *stream, struct hmac *hmac, const struct tsig *first);
+void tsig_stream_init_verify(struct tsig_stream *stream, struct hmac *hmac,
+    const struct tsig *first);
 /* Starts signing a stream, given the MAC of its first message. */
-void tsig_stream_init_sign(
-    struct tsig_stream *stream, struct hmac *hmac, const struct mac *first);
+void tsig_stream_init_sign(struct tsig_stream *stream, struct hmac *hmac,
+    const struct mac *first);
 /* Signs the next message of a stream, which is in writer (RFC 8945 5.3.1). Sets
  * writer->failed on overflow or a libcrypto error. */
 void tsig_stream_write(struct tsig_stream *stream, struct wr *writer,
@@ -38,8 +38,8 @@ void tsig_stream_write(struct tsig_stream *stream, struct wr *writer,
  * TSIG_UNSIGNED_MAX unsigned messages directly precede it, and TSIG_FAILED if
  * libcrypto fails.
  */
-enum tsig_result tsig_stream_add_unsigned(
-    struct tsig_stream *stream, const uint8_t *wire, size_t len);
+enum tsig_result tsig_stream_add_unsigned(struct tsig_stream *stream,
+    const uint8_t *wire, size_t len);
 /*
  * Verifies the TSIG of a stream's next message (RFC 8945 5.3.1); start is the
  * record's offset. Returns TSIG_BADSIG if the MAC or its length is wrong, and

@@ -99,8 +99,8 @@ update_count_records(const struct msg *msg)
 }
 
 bool
-update_first_name(
-    const uint8_t *wire, size_t len, const struct msg *msg, struct name *out)
+update_first_name(const uint8_t *wire, size_t len, const struct msg *msg,
+    struct name *out)
 {
 	struct rd reader;
 	struct rr rr;

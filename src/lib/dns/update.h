@@ -50,8 +50,8 @@ bool update_has_value(const struct rr *rr, bool is_prereq);
  * Sets *out to the owner of the first update record, or else of the first
  * prerequisite. Returns false if there is none or it is malformed.
  */
-bool update_first_name(
-    const uint8_t *wire, size_t len, const struct msg *msg, struct name *out);
+bool update_first_name(const uint8_t *wire, size_t len, const struct msg *msg,
+    struct name *out);
 /* Returns the number of records in the prerequisite and update sections. */
 size_t update_count_records(const struct msg *msg);
 

@@ -20,7 +20,7 @@ void addr_table_free(struct addr_table *table);
 /* Returns the address of a target, which is AF_UNSPEC if it has none. */
 struct addr addr_table_get(struct addr_table *table, size_t target);
 /* Sets the address of a target. Returns whether it has changed. */
-bool addr_table_set(
-    struct addr_table *table, size_t target, const struct addr *addr);
+bool addr_table_set(struct addr_table *table, size_t target,
+    const struct addr *addr);
 
 #endif

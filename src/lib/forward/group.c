@@ -38,8 +38,8 @@ next_record(struct rd *reader, struct rr *rr)
 void
 group_mark_write(struct request *write)
 {
-	struct rd reader = open_records(
-	    write, write->msg.prereq_start, write->msg.update_start);
+	struct rd reader = open_records(write, write->msg.prereq_start,
+	    write->msg.update_start);
 	struct rr guard;
 
 	rr_read(&reader, &guard);
@@ -171,8 +171,8 @@ group_add(struct group *group, const struct request *write)
 }
 
 static void
-copy_records(
-    struct builder *builder, enum msg_section section, struct rd reader)
+copy_records(struct builder *builder, enum msg_section section,
+    struct rd reader)
 {
 	struct rr rr;
 
@@ -202,8 +202,8 @@ group_build(struct group *group)
 		    open_records(member, start, member->msg.update_start));
 	}
 	for (i = 0; i < group->nmembers; i++)
-		copy_records(
-		    &builder, MSG_UPDATE, open_updates(group->members[i]));
+		copy_records(&builder, MSG_UPDATE,
+		    open_updates(group->members[i]));
 	group->req = (struct request){.data = group->buf};
 	group->req.len = builder_end(&builder, &group->req.msg);
 	return group->req.len > 0 ? &group->req : NULL;

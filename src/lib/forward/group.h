@@ -48,8 +48,8 @@ void group_mark_write(struct request *write);
  * groupable, and be either equal queries, or writes with the same zone, marker
  * guard and client key.
  */
-bool group_is_compatible(
-    const struct request *one, const struct request *other);
+bool group_is_compatible(const struct request *one,
+    const struct request *other);
 /* Adds the records in the update section of a write to *size. */
 void group_measure(const struct request *write, struct group_size *size);
 

@@ -60,8 +60,8 @@ extrapolate(unsigned nrecords, uint64_t duration_us, uint64_t allowed_us)
 }
 
 static void
-count_shared_commit(
-    struct group_limit *limit, const struct group_sample *sample)
+count_shared_commit(struct group_limit *limit,
+    const struct group_sample *sample)
 {
 	uint64_t interval_us = sample->responded_us - limit->responded_us;
 	uint64_t rtt_us = sample->responded_us - sample->sent_us;
@@ -84,8 +84,8 @@ group_limit_shares_commits(const struct group_limit *limit)
 }
 
 void
-group_limit_add_sample(
-    struct group_limit *limit, const struct group_sample *sample)
+group_limit_add_sample(struct group_limit *limit,
+    const struct group_sample *sample)
 {
 	size_t i;
 
@@ -111,8 +111,8 @@ group_limit_add_sample(
 }
 
 bool
-group_limit_allows(
-    const struct group_limit *limit, const struct group_size *size)
+group_limit_allows(const struct group_limit *limit,
+    const struct group_size *size)
 {
 	size_t i;
 

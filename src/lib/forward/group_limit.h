@@ -54,11 +54,11 @@ struct group_limit {
 /* Starts with a small limit. timeout_us is the target's timeout_ms. */
 void group_limit_init(struct group_limit *limit, uint64_t timeout_us);
 /* Adjusts the limits of the operations that occur in the sample. */
-void group_limit_add_sample(
-    struct group_limit *limit, const struct group_sample *sample);
+void group_limit_add_sample(struct group_limit *limit,
+    const struct group_sample *sample);
 /* Returns whether a group may have this size. */
-bool group_limit_allows(
-    const struct group_limit *limit, const struct group_size *size);
+bool group_limit_allows(const struct group_limit *limit,
+    const struct group_size *size);
 
 /* Returns whether the samples show a server that commits pipelined UPDATEs
  * together by itself, as Knot does. */

@@ -19,8 +19,8 @@ pending_init(struct pending_table *table, struct pending *entries, size_t max,
 		LIST_INIT(&buckets[i]);
 	for (i = 0; i < max; i++) {
 		entries[i].state = PENDING_UNUSED;
-		TAILQ_INSERT_TAIL(
-		    &table->list[PENDING_UNUSED], &entries[i], link);
+		TAILQ_INSERT_TAIL(&table->list[PENDING_UNUSED], &entries[i],
+		    link);
 	}
 	table->count[PENDING_UNUSED] = max;
 }
@@ -34,8 +34,8 @@ has_id(enum pending_state state)
 /* Moves the request to the list of another state: requeued and released entries
  * to the head, others to the tail. */
 static void
-set_state(
-    struct pending_table *table, struct pending *pending, enum pending_state to)
+set_state(struct pending_table *table, struct pending *pending,
+    enum pending_state to)
 {
 	bool is_first =
 	    to == PENDING_UNUSED ||
@@ -86,8 +86,8 @@ bucket_of(const struct pending_table *table, uint16_t id)
 }
 
 bool
-pending_mark_sent(
-    struct pending_table *table, struct pending *pending, uint16_t id)
+pending_mark_sent(struct pending_table *table, struct pending *pending,
+    uint16_t id)
 {
 	if (pending_find(table, PROTO_UDP, id) != NULL ||
 	    pending_find(table, PROTO_TCP, id) != NULL)
@@ -103,8 +103,8 @@ void
 pending_follow(struct pending_table *table, struct pending *pending,
     const struct pending *leader, uint64_t now_us)
 {
-	assert(
-	    pending->state == PENDING_WAITING && leader->state == PENDING_SENT);
+	assert(pending->state == PENDING_WAITING &&
+	       leader->state == PENDING_SENT);
 	assert(pending->proto == leader->proto);
 	pending->forward = leader->forward;
 	pending->stream_start = leader->stream_start;
@@ -113,8 +113,8 @@ pending_follow(struct pending_table *table, struct pending *pending,
 	pending->sent_us = now_us;
 	pending->times_sent++;
 	set_state(table, pending, PENDING_SENT);
-	LIST_INSERT_HEAD(
-	    bucket_of(table, pending->forward.id), pending, hash_link);
+	LIST_INSERT_HEAD(bucket_of(table, pending->forward.id), pending,
+	    hash_link);
 }
 
 static struct pending *
@@ -139,8 +139,8 @@ pending_find(const struct pending_table *table, enum proto proto, uint16_t id)
 struct pending *
 pending_find_next(const struct pending *pending)
 {
-	return search_bucket(
-	    LIST_NEXT(pending, hash_link), pending->proto, pending->forward.id);
+	return search_bucket(LIST_NEXT(pending, hash_link), pending->proto,
+	    pending->forward.id);
 }
 
 void

@@ -89,15 +89,15 @@ void pending_init(struct pending_table *table, struct pending *entries,
 struct pending *pending_add(struct pending_table *table);
 /* Assigns a message ID and marks the request as sent. Returns false if id is in
  * use. */
-bool pending_mark_sent(
-    struct pending_table *table, struct pending *pending, uint16_t id);
+bool pending_mark_sent(struct pending_table *table, struct pending *pending,
+    uint16_t id);
 /* Marks the request as sent at now_us (mono_us), in the message of leader. */
 void pending_follow(struct pending_table *table, struct pending *pending,
     const struct pending *leader, uint64_t now_us);
 /* Returns the last sent or overdue request of the message with this protocol
  * and ID, or NULL. */
-struct pending *pending_find(
-    const struct pending_table *table, enum proto proto, uint16_t id);
+struct pending *pending_find(const struct pending_table *table,
+    enum proto proto, uint16_t id);
 /* Continues pending_find(): returns the preceding request of the same message,
  * or NULL. */
 struct pending *pending_find_next(const struct pending *pending);

@@ -139,8 +139,8 @@ probe_no_response_text(const struct probe_step *step)
 
 /* Explains a failed update when the TSIG key is known to work. */
 static const char *
-update_text(
-    const struct probe_step *step, bool is_served, char buf[PROBE_TEXT_MAX])
+update_text(const struct probe_step *step, bool is_served,
+    char buf[PROBE_TEXT_MAX])
 {
 	if (!step->has_response)
 		snprintf(buf, PROBE_TEXT_MAX,
@@ -255,7 +255,7 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 	if (!query->has_response && !update->has_response)
 		return probe_no_response_text(update->is_done ? update : query);
 	if (probe_is_valid(query) || probe_is_valid(update))
-		return update_text(
-		    update, query->has_records || probe_is_valid(update), buf);
+		return update_text(update,
+		    query->has_records || probe_is_valid(update), buf);
 	return unauthenticated_text(query, update, buf);
 }

@@ -40,8 +40,8 @@ struct probe {
 
 /* Builds an unsigned PROBE_QUERY or PROBE_UPDATE for zone in probe->req. The
  * update only requires that the apex is in use (RFC 2136 2.4.4). */
-void probe_build(
-    struct probe *probe, enum probe_kind kind, const struct name *zone);
+void probe_build(struct probe *probe, enum probe_kind kind,
+    const struct name *zone);
 
 /* The result of one exchange. Flags are bit-fields, so that any bytes from a
  * compromised worker are valid booleans. */
@@ -109,7 +109,7 @@ bool probe_has_failed_write(const struct probe_step steps[PROBE_STEPS]);
  * response. */
 bool probe_is_refused(const struct probe_result *result);
 /* Returns a probe's diagnosis for operators, in buf or as a static string. */
-const char *probe_text(
-    const struct probe_result *result, char buf[PROBE_TEXT_MAX]);
+const char *probe_text(const struct probe_result *result,
+    char buf[PROBE_TEXT_MAX]);
 
 #endif

@@ -46,8 +46,8 @@ check_addr(const struct addr *addr, const struct conf *conf,
 	/* One server's confirmation would count twice. */
 	for (i = 0; i < conf->ntargets; i++) {
 		if (i != target && addr_eq(addr, &addrs[i]) &&
-		    conf_is_same_view(
-			&conf->targets[i], &conf->targets[target]))
+		    conf_is_same_view(&conf->targets[i],
+			&conf->targets[target]))
 			return "another target has the same address and key";
 	}
 	return NULL;

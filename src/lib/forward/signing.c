@@ -63,8 +63,8 @@ add_signature(struct signing *signing, struct rd reader)
 }
 
 void
-signing_add(
-    struct signing *signing, const struct name *zone, const struct rr *rr)
+signing_add(struct signing *signing, const struct name *zone,
+    const struct rr *rr)
 {
 	struct rd reader = rr->rdata;
 	bool signs_cname =

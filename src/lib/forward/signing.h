@@ -29,8 +29,8 @@ struct signing {
 
 /* Notes a record if it is a DNSKEY of the zone, a stamp, or an RRSIG of a stamp
  * or of the SOA. */
-void signing_add(
-    struct signing *signing, const struct name *zone, const struct rr *rr);
+void signing_add(struct signing *signing, const struct name *zone,
+    const struct rr *rr);
 /*
  * Compares the copies, which are indexed by target, of these targets. If any
  * has a key, each must sign with a key that each other publishes, and must have

@@ -65,8 +65,8 @@ target_new(const struct target_setup *setup)
 	target->index = setup->index;
 	target->addr = addr_table_get(target->addrs, target->index);
 	target->max_inflight = setup->max_inflight;
-	window_init(
-	    &target->window, (unsigned)(WINDOW_MAX / setup->conf->workers));
+	window_init(&target->window,
+	    (unsigned)(WINDOW_MAX / setup->conf->workers));
 	target->timeout_us = (uint64_t)target_conf->timeout_ms * 1000;
 	target->client_timeout_us =
 	    (uint64_t)setup->conf->client_deadline_ms * 1000;
@@ -192,8 +192,8 @@ thread_main(void *arg)
 
 	while (!atomic_load(&target->wakeup.is_stopping)) {
 		wakeup_begin_wait(&target->wakeup);
-		sock_poll(
-		    pfd, TARGET_PFDS, target_io_prepare_poll(target, pfd));
+		sock_poll(pfd, TARGET_PFDS,
+		    target_io_prepare_poll(target, pfd));
 		wakeup_end_wait(&target->wakeup, pfd[PFD_WAKEUP].revents != 0);
 		target_io_process(target, pfd, mono_us());
 		if (target_has_result(target))

@@ -57,8 +57,8 @@ find_compatible(struct pending *from, const struct request *req)
 static const struct pending *
 find_in_flight(const struct target *target, const struct request *req)
 {
-	return find_compatible(
-	    TAILQ_FIRST(&target->table.list[PENDING_SENT]), req);
+	return find_compatible(TAILQ_FIRST(&target->table.list[PENDING_SENT]),
+	    req);
 }
 
 const struct pending *
@@ -70,8 +70,8 @@ target_group_find_query(const struct target *target, const struct request *req)
 }
 
 bool
-target_group_must_wait(
-    const struct target *target, const struct pending *pending)
+target_group_must_wait(const struct target *target,
+    const struct pending *pending)
 {
 	const struct pending *earlier;
 

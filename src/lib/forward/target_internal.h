@@ -103,8 +103,8 @@ struct target_message {
 
 /* Fills the UDP and TCP poll entries. Returns the next deadline (mono_us), or
  * MONO_NEVER if there is none. */
-uint64_t target_io_prepare_poll(
-    struct target *target, struct pollfd pfd[TARGET_PFDS]);
+uint64_t target_io_prepare_poll(struct target *target,
+    struct pollfd pfd[TARGET_PFDS]);
 /* Handles poll events, new jobs and timeouts, and sends queued requests. */
 void target_io_process(struct target *target,
     const struct pollfd pfd[TARGET_PFDS], uint64_t now_us);
@@ -116,12 +116,12 @@ void target_io_close_tcp(struct target *target);
 /* Gives the groups of all zones their initial limit. */
 void target_group_reset_limits(struct target *target);
 /* Returns a query in flight over TCP whose response req can share, or NULL. */
-const struct pending *target_group_find_query(
-    const struct target *target, const struct request *req);
+const struct pending *target_group_find_query(const struct target *target,
+    const struct request *req);
 /* Returns whether a waiting TCP request is a write that must stay queued,
  * because the server is working on a compatible one. */
-bool target_group_must_wait(
-    const struct target *target, const struct pending *pending);
+bool target_group_must_wait(const struct target *target,
+    const struct pending *pending);
 /* Fills *message with a waiting TCP request, and with the later writes that can
  * form a group with it. message->req is valid until the next call. */
 void target_group_gather(struct target *target, struct pending *first,
@@ -146,14 +146,14 @@ size_t target_request_sign(struct target *target, struct pending *pending,
  * false if the message is shorter than a header, or matches a request but is
  * malformed.
  */
-bool target_request_handle_response(
-    struct target *target, enum proto proto, const uint8_t *wire, size_t len);
+bool target_request_handle_response(struct target *target, enum proto proto,
+    const uint8_t *wire, size_t len);
 /* Completes the request with OUTCOME_FAILED and counts the cause. */
-void target_request_fail(
-    struct target *target, struct pending *pending, enum target_counter cause);
+void target_request_fail(struct target *target, struct pending *pending,
+    enum target_counter cause);
 /* Returns the key that signs req and its response; it may be "unsigned". */
-const struct conf_tsig *target_request_key(
-    const struct target *target, const struct request *req);
+const struct conf_tsig *target_request_key(const struct target *target,
+    const struct request *req);
 /* Increments one of the target's counters. */
 void target_request_count(struct target *target, enum target_counter counter);
 /* Logs a failure, rate-limited per cause. pending identifies the update, or is

@@ -65,8 +65,8 @@ static void tcp_flush(struct target *target);
 static void tcp_handle_events(struct target *target, short revents);
 /* Closes the connection. Unsent requests are requeued; those that the target
  * may have read fail with cause. */
-static void tcp_abort(
-    struct target *target, enum target_counter cause, const char *detail);
+static void tcp_abort(struct target *target, enum target_counter cause,
+    const char *detail);
 /* Handles the idle and reconnect timers. */
 static void tcp_tick(struct target *target);
 
@@ -138,8 +138,8 @@ cancel_job(struct target *target, struct job_id job_id)
 			if (pending->job_id.owner == job_id.owner &&
 			    pending->job_id.number == job_id.number) {
 				pending->is_cancelled = true;
-				target_request_fail(
-				    target, pending, TSTAT_TIMEOUT);
+				target_request_fail(target, pending,
+				    TSTAT_TIMEOUT);
 				return;
 			}
 		}
@@ -343,8 +343,8 @@ target_io_close_tcp(struct target *target)
  * for one retry if they raced with the server's idle close. Iterates backwards,
  * so that requeued requests keep their order. */
 static void
-requeue_or_fail(
-    struct target *target, enum pending_state state, enum target_counter cause)
+requeue_or_fail(struct target *target, enum pending_state state,
+    enum target_counter cause)
 {
 	struct pending *pending =
 	    TAILQ_LAST(&target->table.list[state], pending_list);
@@ -399,15 +399,15 @@ handle_connect_error(struct target *target, int error)
 			   TAILQ_FIRST(&target->table.list[PENDING_WAITING]),
 		       *next;
 
-	target_request_warn(
-	    target, NULL, TSTAT_CONNECT_FAILED, "%s", strerror(error));
+	target_request_warn(target, NULL, TSTAT_CONNECT_FAILED, "%s",
+	    strerror(error));
 	target_io_close_tcp(target);
 	for (; pending != NULL; pending = next) {
 		next = TAILQ_NEXT(pending, link);
 		if (pending->proto == PROTO_TCP &&
 		    !tcp_try_udp(target, pending))
-			target_request_fail(
-			    target, pending, TSTAT_CONNECT_FAILED);
+			target_request_fail(target, pending,
+			    TSTAT_CONNECT_FAILED);
 	}
 }
 
@@ -534,10 +534,10 @@ tcp_handle_events(struct target *target, short revents)
 	tcp->used_us = tcp->received_us = target->now_us;
 	while ((msg = stream_next(&tcp->in, &len)) != NULL) {
 		tcp->was_idle = false;
-		if (!target_request_handle_response(
-			target, PROTO_TCP, msg, len)) {
-			tcp_abort(
-			    target, TSTAT_CLOSED, "malformed DNS message");
+		if (!target_request_handle_response(target, PROTO_TCP, msg,
+			len)) {
+			tcp_abort(target, TSTAT_CLOSED,
+			    "malformed DNS message");
 			return;
 		}
 		tcp->has_responded = true;
@@ -598,8 +598,8 @@ handle_icmp_error(struct target *target, int error)
 			   TAILQ_FIRST(&target->table.list[PENDING_SENT]),
 		       *next;
 
-	target_request_warn(
-	    target, NULL, TSTAT_UNREACHABLE, "%s", strerror(error));
+	target_request_warn(target, NULL, TSTAT_UNREACHABLE, "%s",
+	    strerror(error));
 	for (; pending != NULL; pending = next) {
 		next = TAILQ_NEXT(pending, link);
 		if (pending->proto == PROTO_UDP &&
@@ -620,8 +620,8 @@ udp_send(struct target *target, struct pending *pending)
 	    target->now_us - udp->opened_us >= PORT_AGE_US)
 		target_io_close_udp(target);
 	if (udp->fd == -1) {
-		udp->fd = sock_connect_udp(
-		    &target->addr, &target->target->source_address);
+		udp->fd = sock_connect_udp(&target->addr,
+		    &target->target->source_address);
 		udp->opened_us = target->now_us;
 	}
 	if (udp->fd == -1) {
@@ -629,13 +629,13 @@ udp_send(struct target *target, struct pending *pending)
 						? TSTAT_UNREACHABLE
 						: TSTAT_LOCAL_ERROR;
 
-		target_request_warn(
-		    target, pending, cause, "%s", strerror(errno));
+		target_request_warn(target, pending, cause, "%s",
+		    strerror(errno));
 		target_request_fail(target, pending, cause);
 		return;
 	}
-	len = target_request_sign(
-	    target, pending, pending->req, target->send_buf);
+	len = target_request_sign(target, pending, pending->req,
+	    target->send_buf);
 	if (len == 0)
 		return;
 	is_sent = dgram_send(udp->fd, target->send_buf, len, NULL);
@@ -648,8 +648,8 @@ udp_send(struct target *target, struct pending *pending)
 		udp->blocked_until_us = target->now_us + RETRY_US;
 		pending_requeue(&target->table, pending);
 	} else {
-		target_request_warn(
-		    target, pending, TSTAT_UNREACHABLE, "%s", strerror(errno));
+		target_request_warn(target, pending, TSTAT_UNREACHABLE, "%s",
+		    strerror(errno));
 		target_request_fail(target, pending, TSTAT_UNREACHABLE);
 	}
 }
@@ -670,8 +670,8 @@ udp_receive(struct target *target)
 				handle_icmp_error(target, errno);
 			return;
 		}
-		(void)target_request_handle_response(
-		    target, PROTO_UDP, wire, (size_t)len);
+		(void)target_request_handle_response(target, PROTO_UDP, wire,
+		    (size_t)len);
 		if (!target->tcp.has_connected)
 			target->udp_only_until_us =
 			    target->now_us + UDP_ONLY_US;

@@ -16,8 +16,8 @@
 
 #define ID_TRIES 65536 /* enough to skip any run of consecutive IDs in use */
 
-static void handle_authenticated(
-    struct target *target, struct pending *pending, size_t response_len);
+static void handle_authenticated(struct target *target, struct pending *pending,
+    size_t response_len);
 static void handle_invalid(struct target *target, struct pending *pending);
 static void retry_over_tcp(struct target *target, struct pending *pending);
 static void finish(struct target *target, struct pending *pending,
@@ -34,8 +34,8 @@ target_request_key(const struct target *target, const struct request *req)
 void
 target_request_count(struct target *target, enum target_counter counter)
 {
-	atomic_fetch_add_explicit(
-	    &target->stats.count[counter], 1, memory_order_relaxed);
+	atomic_fetch_add_explicit(&target->stats.count[counter], 1,
+	    memory_order_relaxed);
 }
 
 /* Records the RCODE and latency of a response to a client's request. */
@@ -48,8 +48,8 @@ count_response(struct target *target, unsigned rcode, uint64_t us)
 	atomic_fetch_add_explicit(
 	    &responses[RESPONSES_BUCKET + histogram_bucket(us)], 1,
 	    memory_order_relaxed);
-	atomic_fetch_add_explicit(
-	    &responses[RESPONSES_SUM_US], us, memory_order_relaxed);
+	atomic_fetch_add_explicit(&responses[RESPONSES_SUM_US], us,
+	    memory_order_relaxed);
 }
 
 /* Connectivity failures are logged at level info, because the parent already
@@ -57,8 +57,8 @@ count_response(struct target *target, unsigned rcode, uint64_t us)
 static enum log_level
 level_of(enum target_counter cause)
 {
-	return counters_target_has(
-		   cause, TCAUSE_UNREACHABLE | TCAUSE_INTERRUPTED)
+	return counters_target_has(cause,
+		   TCAUSE_UNREACHABLE | TCAUSE_INTERRUPTED)
 		   ? LEVEL_INFO
 		   : LEVEL_WARNING;
 }
@@ -241,8 +241,8 @@ retry_alone(struct target *target, struct pending *pending)
 }
 
 bool
-target_request_handle_response(
-    struct target *target, enum proto proto, const uint8_t *wire, size_t len)
+target_request_handle_response(struct target *target, enum proto proto,
+    const uint8_t *wire, size_t len)
 {
 	struct forward_response received;
 	struct pending *pending, *next;
@@ -252,8 +252,8 @@ target_request_handle_response(
 		return false;
 	}
 	target->last_seen_us = target->now_us;
-	pending = pending_find(
-	    &target->table, proto, (uint16_t)(wire[0] << 8 | wire[1]));
+	pending = pending_find(&target->table, proto,
+	    (uint16_t)(wire[0] << 8 | wire[1]));
 	if (pending == NULL) {
 		target_request_count(target, TSTAT_UNKNOWN_ID);
 		return true;
@@ -277,8 +277,8 @@ target_request_handle_response(
 
 /* Completes the request with the RCODE of its authenticated response. */
 static void
-handle_authenticated(
-    struct target *target, struct pending *pending, size_t response_len)
+handle_authenticated(struct target *target, struct pending *pending,
+    size_t response_len)
 {
 	static const enum target_counter counters[] = {
 	    [OUTCOME_APPLIED] = TSTAT_APPLIED,
@@ -295,14 +295,14 @@ handle_authenticated(
 	if (DNS_OPCODE(pending->req->msg.flags) == OPCODE_QUERY)
 		counter = TSTAT_QUERIES;
 	else if (class == OUTCOME_REFUSED || class == OUTCOME_FAILED)
-		target_request_warn(
-		    target, pending, counter, "RCODE %s", rcode_text(rcode));
+		target_request_warn(target, pending, counter, "RCODE %s",
+		    rcode_text(rcode));
 	/* A dry run that passes is followed by the update itself. */
 	if (!pending->req->is_internal &&
 	    !(pending->req->is_dry_run && class == OUTCOME_APPLIED)) {
 		target_request_count(target, counter);
-		count_response(
-		    target, rcode, target->now_us - pending->start_us);
+		count_response(target, rcode,
+		    target->now_us - pending->start_us);
 	}
 	finish(target, pending,
 	    (struct outcome){.class = (uint8_t) class,
@@ -328,8 +328,8 @@ handle_invalid(struct target *target, struct pending *pending)
 		target_request_fail(target, pending, TSTAT_NO_CAUSE);
 		return;
 	}
-	target_request_warn(
-	    target, pending, resp->cause, "%s", rcode_text(resp->rcode));
+	target_request_warn(target, pending, resp->cause, "%s",
+	    rcode_text(resp->rcode));
 	/* Knot does not sign its response for a zone that it does not serve,
 	 * and no server signs one to a request that it cannot parse. A datagram
 	 * could be forged, so it is confirmed over TCP. */
@@ -374,8 +374,8 @@ retry_over_tcp(struct target *target, struct pending *pending)
 }
 
 void
-target_request_fail(
-    struct target *target, struct pending *pending, enum target_counter cause)
+target_request_fail(struct target *target, struct pending *pending,
+    enum target_counter cause)
 {
 	struct outcome outcome = {
 	    .class = OUTCOME_FAILED, .cause = (uint16_t)cause};
@@ -410,8 +410,8 @@ finish(struct target *target, struct pending *pending, struct outcome outcome,
 
 	if (pending->received.kind != FORWARD_NO_RESPONSE &&
 	    !pending->is_follower)
-		window_add_sample(
-		    &target->window, target->now_us - pending->sent_us);
+		window_add_sample(&target->window,
+		    target->now_us - pending->sent_us);
 	result.outcome.ms =
 	    (uint32_t)((target->now_us - pending->start_us) / 1000);
 	pending_remove(&target->table, pending);

@@ -76,13 +76,13 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 		/* Verify the first TSIG like that of any signed response. */
 		result = tsig_verify(wire, msg->tsig_start, tsig, &policy);
 		if (result == TSIG_OK)
-			tsig_stream_init_verify(
-			    &transfer->stream, transfer->hmac, tsig);
+			tsig_stream_init_verify(&transfer->stream,
+			    transfer->hmac, tsig);
 	} else if (transfer->state == XFR_REQUESTED) {
 		result = TSIG_BADSIG;
 	} else if (transfer->is_authenticated) {
-		result = tsig_stream_verify(
-		    &transfer->stream, wire, msg->tsig_start, tsig);
+		result = tsig_stream_verify(&transfer->stream, wire,
+		    msg->tsig_start, tsig);
 	} else {
 		result = tsig_stream_add_unsigned(&transfer->stream, wire, len);
 	}
@@ -116,8 +116,8 @@ matches_query(const struct xfr_in *transfer, const struct msg *msg)
 }
 
 bool
-xfr_in_handle_response(
-    struct xfr_in *transfer, const uint8_t *wire, size_t len, uint64_t now_s)
+xfr_in_handle_response(struct xfr_in *transfer, const uint8_t *wire, size_t len,
+    uint64_t now_s)
 {
 	enum msg_result parsed;
 	struct tsig tsig = {.error = 0};

@@ -83,8 +83,8 @@ size_t xfr_in_start(struct xfr_in *transfer, const struct name *zone,
  * malformed or empty, does not match the query, has an error RCODE, fails the
  * TSIG check, or makes the transfer exceed XFR_SIZE_MAX.
  */
-bool xfr_in_handle_response(
-    struct xfr_in *transfer, const uint8_t *wire, size_t len, uint64_t now_s);
+bool xfr_in_handle_response(struct xfr_in *transfer, const uint8_t *wire,
+    size_t len, uint64_t now_s);
 /*
  * Reads the next record of the current response. Returns false if none is left.
  * Also returns false, and sets XFR_FAILED and transfer->error, if the record is

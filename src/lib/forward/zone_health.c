@@ -85,8 +85,8 @@ append_configured(struct zone_health_table *table, const struct zone_set *names,
 }
 
 bool
-zone_health_init(
-    struct zone_health_table *table, const struct conf *conf, size_t worker)
+zone_health_init(struct zone_health_table *table, const struct conf *conf,
+    size_t worker)
 {
 	struct zone_set names = {.count = 0};
 	size_t capacity;
@@ -119,8 +119,8 @@ zone_health_reset(struct zone_health_table *table)
 
 	table->count = 0;
 	for (i = 0; i < table->nconfigured; i++)
-		(void)append(
-		    table, table->zones[i].name, table->zones[i].targets);
+		(void)append(table, table->zones[i].name,
+		    table->zones[i].targets);
 }
 
 static int

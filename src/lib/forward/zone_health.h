@@ -54,8 +54,8 @@ struct zone_health_table {
 
 /* Creates the table of a worker; conf must outlive it. Returns false if out of
  * memory. Call zone_health_free() in either case. */
-bool zone_health_init(
-    struct zone_health_table *table, const struct conf *conf, size_t worker);
+bool zone_health_init(struct zone_health_table *table, const struct conf *conf,
+    size_t worker);
 /* Frees what a table points to. Accepts a zeroed table. */
 void zone_health_free(struct zone_health_table *table);
 /* Discards the results of all probes, and the zones that were added after
@@ -63,19 +63,19 @@ void zone_health_free(struct zone_health_table *table);
 void zone_health_reset(struct zone_health_table *table);
 
 /* Returns the zone of this name, or NULL. */
-struct zone_health *zone_health_find(
-    const struct zone_health_table *table, const struct name *name);
+struct zone_health *zone_health_find(const struct zone_health_table *table,
+    const struct name *name);
 /* Returns the zone of this name, and adds it if necessary. Returns NULL if the
  * table is full. */
-struct zone_health *zone_health_add(
-    struct zone_health_table *table, const struct name *name);
+struct zone_health *zone_health_add(struct zone_health_table *table,
+    const struct name *name);
 /* Stores a probe whose query has had a response. Returns whether present,
  * absent, refusing or rejecting_key has changed. */
-bool zone_health_store(
-    struct zone_health *zone, const struct probe_result *probe);
+bool zone_health_store(struct zone_health *zone,
+    const struct probe_result *probe);
 /* Returns the last probe of a zone on a target. */
-struct probe_result zone_health_probe(
-    const struct zone_health *zone, size_t target);
+struct probe_result zone_health_probe(const struct zone_health *zone,
+    size_t target);
 
 /*
  * Returns whether an entry is no zone itself, but a domain that the

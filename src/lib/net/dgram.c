@@ -76,8 +76,8 @@ get_destination(struct msghdr *msg, struct addr *to)
 	struct in6_pktinfo v6;
 	COMPAT_PKTINFO v4;
 
-	if (cmsg_get(
-		msg, IPPROTO_IP, COMPAT_PKTINFO_RECEIVE, &v4, sizeof(v4))) {
+	if (cmsg_get(msg, IPPROTO_IP, COMPAT_PKTINFO_RECEIVE, &v4,
+		sizeof(v4))) {
 		to->in.sin_family = AF_INET;
 		to->in.sin_addr = v4.ipi_addr;
 	} else if (cmsg_get(msg, IPPROTO_IPV6, IPV6_PKTINFO, &v6, sizeof(v6))) {
@@ -101,8 +101,8 @@ set_source(struct msghdr *msg, union control *control, const struct addr *from)
 		struct in6_pktinfo v6 = {.ipi6_addr = from->in6.sin6_addr,
 		    .ipi6_ifindex = from->in6.sin6_scope_id};
 
-		cmsg_put(
-		    msg, control, IPPROTO_IPV6, IPV6_PKTINFO, &v6, sizeof(v6));
+		cmsg_put(msg, control, IPPROTO_IPV6, IPV6_PKTINFO, &v6,
+		    sizeof(v6));
 	}
 }
 

@@ -31,7 +31,7 @@ ssize_t dgram_receive(int fd, void *data, size_t cap, struct dgram_peer *peer);
  * (RFC 2181 4.1). peer is NULL if the socket is connected. Returns false and
  * sets errno on failure.
  */
-bool dgram_send(
-    int fd, const void *data, size_t len, const struct dgram_peer *peer);
+bool dgram_send(int fd, const void *data, size_t len,
+    const struct dgram_peer *peer);
 
 #endif

@@ -92,8 +92,8 @@ grow_recv_buffer(int fd)
 	int size = RECV_BUFFER_SIZE;
 
 	while (size >= RECV_BUFFER_SIZE_MIN &&
-	       compat_setsockopt(
-		   fd, SOL_SOCKET, SO_RCVBUF, &size, sizeof(size)) == -1)
+	       compat_setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &size,
+		   sizeof(size)) == -1)
 		size /= 2;
 }
 
@@ -256,8 +256,8 @@ sock_abort(int fd)
 {
 	struct linger reset = {.l_onoff = 1, .l_linger = 0};
 
-	(void)compat_setsockopt(
-	    fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+	(void)compat_setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset,
+	    sizeof(reset));
 	(void)close(fd);
 }
 

@@ -68,8 +68,8 @@ send_diag(void *arg, enum conf_severity severity, const char *file,
 /* The daemon could not reload a file that is out of its user's reach, so such a
  * file is taken to be a copy that will be installed as CONF_FILE_DEFAULT. */
 static bool
-load_in_place_or_as_copy(
-    struct conf *conf, const char *file, const struct conf_sink *sink)
+load_in_place_or_as_copy(struct conf *conf, const char *file,
+    const struct conf_sink *sink)
 {
 	char user[USER_NAME_MAX];
 	int fd;
@@ -173,17 +173,17 @@ error_text(int error)
 
 /* conf has the same address in the child, so its pointers remain valid. */
 static bool
-receive_conf(
-    int fd, struct conf *conf, const char *file, const struct conf_sink *sink)
+receive_conf(int fd, struct conf *conf, const char *file,
+    const struct conf_sink *sink)
 {
 	struct receiver receiver = {
 	    .fd = fd, .until_us = mono_us() + TIMEOUT_US};
 	struct reader_msg msg;
 
-	while (
-	    read_all(&receiver, &msg, sizeof(msg)) && msg.kind == READER_DIAG)
-		sink->report(
-		    sink->arg, msg.severity, msg.file, msg.line, msg.message);
+	while (read_all(&receiver, &msg, sizeof(msg)) &&
+	       msg.kind == READER_DIAG)
+		sink->report(sink->arg, msg.severity, msg.file, msg.line,
+		    msg.message);
 	if (receiver.error == 0 && msg.kind == READER_NO_CONF)
 		return false;
 	/* The struct comes first and contains the total size. */
@@ -192,8 +192,8 @@ receive_conf(
 		conf_shrink(conf);
 		return true;
 	}
-	sink->report(
-	    sink->arg, CONF_ERROR, file, 0, error_text(receiver.error));
+	sink->report(sink->arg, CONF_ERROR, file, 0,
+	    error_text(receiver.error));
 	return false;
 }
 

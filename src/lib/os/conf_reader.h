@@ -16,8 +16,8 @@
  * a configuration that the caller frees with conf_free(), or NULL after
  * reporting the errors to sink.
  */
-struct conf *conf_reader_load(
-    const char *file, const struct conf_sink *sink, bool is_check);
+struct conf *conf_reader_load(const char *file, const struct conf_sink *sink,
+    bool is_check);
 /*
  * Loads file in order to check it, and accepts placeholder secrets. If the
  * caller is root and the configured user cannot reach file, loads it as that

@@ -31,8 +31,8 @@ read_file(const char *path, char *text, size_t size)
 		return 0;
 	len = fd == -1 ? -1 : read(fd, text, size);
 	if (len == -1)
-		log_warn(
-		    "%s: %s; all targets are enabled", path, strerror(errno));
+		log_warn("%s: %s; all targets are enabled", path,
+		    strerror(errno));
 	if (fd != -1)
 		close(fd);
 	return len;
@@ -66,8 +66,8 @@ disabled_load(const struct conf *conf, bool *is_stale)
 		}
 	}
 	if (invalid != 0) {
-		log_warn(
-		    "%s:%u: not the name of a target; ignored", path, invalid);
+		log_warn("%s:%u: not the name of a target; ignored", path,
+		    invalid);
 		*is_stale = true;
 	}
 	return targets;

@@ -34,8 +34,8 @@ out_file_begin(const char *path)
 	/* Never write to an existing file: it could be a link. */
 	if (!temp_path(path, temp) || (unlink(temp) == -1 && errno != ENOENT))
 		return NULL;
-	fd = open(
-	    temp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC, 0644);
+	fd = open(temp, O_WRONLY | O_CREAT | O_EXCL | O_NOFOLLOW | O_CLOEXEC,
+	    0644);
 	if (fd == -1)
 		return NULL;
 	/* Make the file world-readable regardless of the umask. */
@@ -47,8 +47,8 @@ out_file_begin(const char *path)
 }
 
 void
-out_file_end(
-    struct out_file *file, const char *setting, const char *path, FILE *out)
+out_file_end(struct out_file *file, const char *setting, const char *path,
+    FILE *out)
 {
 	char temp[PATH_MAX];
 	bool is_complete;

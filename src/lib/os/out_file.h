@@ -26,7 +26,7 @@ FILE *out_file_begin(const char *path);
  * file->error to 0 or an errno value, and logs any change of that value.
  * setting names the file in log messages.
  */
-void out_file_end(
-    struct out_file *file, const char *setting, const char *path, FILE *out);
+void out_file_end(struct out_file *file, const char *setting, const char *path,
+    FILE *out);
 
 #endif

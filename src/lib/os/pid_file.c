@@ -56,11 +56,11 @@ pid_file_open(struct pid_file *file, const char *path)
 	*file = (struct pid_file){.path = path, .fd = -1};
 	if (path == NULL)
 		return true;
-	file->fd = open(
-	    path, O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0644);
+	file->fd = open(path,
+	    O_RDWR | O_CREAT | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK, 0644);
 	if (file->fd == -1)
-		log_error(
-		    "PID file %s: cannot open: %s", path, strerror(errno));
+		log_error("PID file %s: cannot open: %s", path,
+		    strerror(errno));
 	return file->fd != -1 && lock_and_write(file);
 }
 

@@ -34,8 +34,8 @@ privs_raise_fd_limit(size_t count)
 	struct rlimit limit;
 
 	if (getrlimit(RLIMIT_NOFILE, &limit) == -1) {
-		log_error(
-		    "cannot get the open file limit: %s", strerror(errno));
+		log_error("cannot get the open file limit: %s",
+		    strerror(errno));
 		return false;
 	}
 	if (limit.rlim_cur >= (rlim_t)count)
@@ -117,8 +117,8 @@ privs_drop(const char *user)
 		return false;
 	}
 	if (!switch_user(pw)) {
-		log_error(
-		    "cannot switch to user %s: %s", user, strerror(errno));
+		log_error("cannot switch to user %s: %s", user,
+		    strerror(errno));
 		return false;
 	}
 	/* Changing the user may have reset the dumpable flag. */

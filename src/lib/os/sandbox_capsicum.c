@@ -48,8 +48,8 @@ limit_rights(const struct sandbox_fd *entry)
 	switch (entry->use) {
 	case USE_UDP:
 		/* Sending to an explicit address requires CAP_CONNECT. */
-		cap_rights_init(
-		    &rights, CAP_CONNECT, CAP_EVENT, CAP_RECV, CAP_SEND);
+		cap_rights_init(&rights, CAP_CONNECT, CAP_EVENT, CAP_RECV,
+		    CAP_SEND);
 		break;
 	case USE_TCP:
 		/* Accepted connections inherit the listener's rights. */

@@ -91,8 +91,8 @@ sd_notify_send(const char *fmt, ...)
 void
 sd_notify_reloading(uint64_t now_us)
 {
-	sd_notify_send(
-	    "RELOADING=1\nMONOTONIC_USEC=%llu", (unsigned long long)now_us);
+	sd_notify_send("RELOADING=1\nMONOTONIC_USEC=%llu",
+	    (unsigned long long)now_us);
 }
 
 uint64_t

@@ -146,8 +146,8 @@ add_memory_rules(scmp_filter_ctx filter)
 
 	for (i = 0; i < COUNT(names); i++) {
 		if (!add_rule(filter, SCMP_ACT_ALLOW, names[i], 1, &is_data) ||
-		    !add_rule(
-			filter, SCMP_ACT_ERRNO(EACCES), names[i], 1, &is_code))
+		    !add_rule(filter, SCMP_ACT_ERRNO(EACCES), names[i], 1,
+			&is_code))
 			return false;
 	}
 	return true;
@@ -165,8 +165,8 @@ load_filter(scmp_filter_ctx filter)
 	 * fails. */
 	if (mem == MAP_FAILED || munmap(mem, LOAD_MEMORY_SIZE) == -1)
 		return false;
-	error = seccomp_attr_set(
-	    filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS);
+	error = seccomp_attr_set(filter, SCMP_FLTATR_ACT_BADARCH,
+	    SCMP_ACT_KILL_PROCESS);
 	if (error == 0)
 		error = seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
 	if (error == 0)

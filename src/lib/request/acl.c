@@ -65,8 +65,8 @@ has_lease_prereq(const struct request *req)
 }
 
 bool
-acl_allows_type(
-    const struct request *req, const struct name *owner, uint16_t type)
+acl_allows_type(const struct request *req, const struct name *owner,
+    uint16_t type)
 {
 	const struct type_set *set = &req->client->types;
 
@@ -262,8 +262,8 @@ acl_check(const struct conf *conf, struct request *req)
 }
 
 enum acl_unsigned
-acl_check_unsigned(
-    const struct conf *conf, const struct addr *from, const struct msg *query)
+acl_check_unsigned(const struct conf *conf, const struct addr *from,
+    const struct msg *query)
 {
 	size_t i, nallowing = 0, ndenying = 0;
 

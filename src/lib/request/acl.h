@@ -29,8 +29,8 @@ size_t acl_max_records(const struct conf *conf, const struct conf_client *key);
 bool acl_allows_name(const struct conf_client *key, const struct name *owner);
 /* Returns whether the key of req may change this type at owner ("types" and
  * "leases_only" in ddns-mux.conf(5)). TYPE_ANY stands for deleting the name. */
-bool acl_allows_type(
-    const struct request *req, const struct name *owner, uint16_t type);
+bool acl_allows_type(const struct request *req, const struct name *owner,
+    uint16_t type);
 
 /* How an unsigned query is handled. */
 enum acl_unsigned {
@@ -46,7 +46,7 @@ enum acl_unsigned {
  * only if all of them allow the name, and only for the SOA queries with which
  * clients find a zone.
  */
-enum acl_unsigned acl_check_unsigned(
-    const struct conf *conf, const struct addr *from, const struct msg *query);
+enum acl_unsigned acl_check_unsigned(const struct conf *conf,
+    const struct addr *from, const struct msg *query);
 
 #endif

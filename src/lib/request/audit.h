@@ -35,8 +35,8 @@ struct audit {
  * number identifies the record within audit->id. What does not fit follows in
  * further lines; nothing is truncated.
  */
-void audit_record(
-    const struct audit *audit, size_t number, const struct rr *rr);
+void audit_record(const struct audit *audit, size_t number,
+    const struct rr *rr);
 /*
  * Returns an upper bound on the bytes that the lines of these well-formed
  * records take in the log's queue. It is computed from their lengths, and so

@@ -46,8 +46,8 @@ failure_describe(const struct request *req, struct problem *problem)
 		if (rr.type == TYPE_DHCID)
 			problem->dhcid_type = rd_u16(&rr.rdata);
 		else if (is_update)
-			(void)rdata_read_address(
-			    rr.type, rr.rdata, &problem->address);
+			(void)rdata_read_address(rr.type, rr.rdata,
+			    &problem->address);
 	}
 	return true;
 }

@@ -39,8 +39,8 @@ query_rewrite_response_limit(const struct request *req)
 }
 
 bool
-query_rewrite_reveals_metadata(
-    const struct conf *conf, const uint8_t *wire, size_t len)
+query_rewrite_reveals_metadata(const struct conf *conf, const uint8_t *wire,
+    size_t len)
 {
 	struct msg msg;
 	struct rr rr;
@@ -69,8 +69,8 @@ may_read(const struct request *req, const struct name *owner)
 }
 
 size_t
-query_rewrite_remove_foreign(
-    const struct request *req, uint8_t *wire, size_t len)
+query_rewrite_remove_foreign(const struct request *req, uint8_t *wire,
+    size_t len)
 {
 	uint16_t kept[MSG_ADDITIONAL + 1] = {0};
 	enum msg_section section;
@@ -110,8 +110,8 @@ query_rewrite_remove_foreign(
 		    COUNTS_OFFSET + section * sizeof(uint16_t), kept[section]);
 	/* After an alias, the RCODE is about its target (RFC 6604 3). */
 	if (msg.counts[MSG_ANSWER] > 0)
-		wr_patch_u16(
-		    &writer, FLAGS_OFFSET, msg.flags - DNS_RCODE(msg.flags));
+		wr_patch_u16(&writer, FLAGS_OFFSET,
+		    msg.flags - DNS_RCODE(msg.flags));
 	return wr_ok(&writer) ? writer.pos : 0;
 }
 
@@ -151,15 +151,15 @@ query_rewrite_response(const struct request *req, struct hmac *hmac,
 	if (fits) {
 		wr_u16(&writer, flags);
 		writer.pos = end;
-		wr_patch_u16(
-		    &writer, ARCOUNT_OFFSET, parsed.counts[MSG_ADDITIONAL]);
+		wr_patch_u16(&writer, ARCOUNT_OFFSET,
+		    parsed.counts[MSG_ADDITIONAL]);
 	} else if (fits_minimal) {
 		wr_u16(&writer, flags);
 		writer.pos = parsed.additional_start;
 		wr_patch_u16(&writer, ARCOUNT_OFFSET, req->msg.opt.is_present);
 		if (req->msg.opt.is_present)
-			msg_write_opt(
-			    &writer, RCODE_NOERROR, req->msg.opt.dnssec_ok);
+			msg_write_opt(&writer, RCODE_NOERROR,
+			    req->msg.opt.dnssec_ok);
 	} else {
 		wr_u16(&writer, flags | DNS_FLAG_TC);
 		wr_u16(&writer, 1);

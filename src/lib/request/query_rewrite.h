@@ -27,8 +27,8 @@ size_t query_rewrite_response_limit(const struct request *req);
 
 /* Returns whether a response has sync metadata in its answer section, to which
  * a CNAME or DNAME can lead. Returns false for a malformed response. */
-bool query_rewrite_reveals_metadata(
-    const struct conf *conf, const uint8_t *wire, size_t len);
+bool query_rewrite_reveals_metadata(const struct conf *conf,
+    const uint8_t *wire, size_t len);
 
 /*
  * Cuts a response off, in place, before its first record that the client may
@@ -37,8 +37,8 @@ bool query_rewrite_reveals_metadata(
  * of them used. Returns the new length, or 0 if it does not fit. A malformed
  * response is unchanged.
  */
-size_t query_rewrite_remove_foreign(
-    const struct request *req, uint8_t *wire, size_t len);
+size_t query_rewrite_remove_foreign(const struct request *req, uint8_t *wire,
+    size_t len);
 
 /*
  * Rewrites a target's authenticated response in place: restores the client's

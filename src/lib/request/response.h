@@ -39,8 +39,8 @@ struct response {
  * RFC 6891 6.2.3). To prevent amplification, an unsigned UDP response may not
  * exceed the request.
  */
-size_t response_limit(
-    const struct request *req, const struct response *response);
+size_t response_limit(const struct request *req,
+    const struct response *response);
 
 /* Returns the TSIG parameters for a response at Unix time now_s (RFC 8945 5.3).
  * They point into req. */

@@ -32,8 +32,8 @@ route_can_confirm(const struct conf *conf, const struct conf_client *key,
     target_set enabled, target_set able)
 {
 	return targets_count(able) >=
-	       conf_confirmations(
-		   route_strategy(conf, key), targets_count(enabled));
+	       conf_confirmations(route_strategy(conf, key),
+		   targets_count(enabled));
 }
 
 size_t

@@ -22,8 +22,8 @@ enum update_kind {
 
 /* Returns the targets that can answer a query; the set may be empty. A DS query
  * goes to those of the parent zone, if it has any (RFC 4035 3.1.4.1). */
-target_set route_query(
-    const struct conf *conf, const struct name *name, uint16_t type);
+target_set route_query(const struct conf *conf, const struct name *name,
+    uint16_t type);
 
 /* Returns the require_confirmation that is in effect for a key
  * (ddns-mux.conf(5)). The result is never CONFIRM_DEFAULT. */

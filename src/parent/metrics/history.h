@@ -39,7 +39,7 @@ struct history {
 void history_sample(struct history *history, uint64_t now_s, uint8_t state,
     const uint64_t responses[RESPONSES_COUNT]);
 /* Returns point i of a span, from 0 (oldest) to HISTORY_POINTS - 1 (newest). */
-const struct history_point *history_point(
-    const struct history *history, enum history_span span, unsigned i);
+const struct history_point *history_point(const struct history *history,
+    enum history_span span, unsigned i);
 
 #endif

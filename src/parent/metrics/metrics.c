@@ -120,8 +120,8 @@ struct metric {
 static const struct metric daemon_metrics[] = {
     METRIC(metrics_info, start_time_s, "start_time_seconds", START_TIME),
     METRIC(metrics_info, generation, "config_generation", NONE),
-    METRIC(
-	metrics_info, is_reload_ok, "config_last_reload_successful", RELOAD_OK),
+    METRIC(metrics_info, is_reload_ok, "config_last_reload_successful",
+	RELOAD_OK),
     METRIC(metrics_info, reload_time_s,
 	"config_last_reload_success_timestamp_seconds", NONE),
     METRIC(metrics_info, is_down, "down", DOWN),
@@ -171,8 +171,8 @@ static const struct metric zone_metrics[] = {
     METRIC(metrics_zone, conflicts, "conflicts", ZONE_NAMES),
     METRIC(metrics_zone, repaired, "repaired", ZONE_REPAIRED),
     METRIC(metrics_zone, has_warning, "dnssec_warning", ZONE_DNSSEC),
-    METRIC(
-	metrics_zone, verified_s, "verified_timestamp_seconds", ZONE_VERIFIED),
+    METRIC(metrics_zone, verified_s, "verified_timestamp_seconds",
+	ZONE_VERIFIED),
 };
 
 /* The metrics whose label value is not their name. */
@@ -346,8 +346,8 @@ print_text_metric(FILE *out, const struct section *section,
 			break;
 		fprintf(out, "%*s%-*s %llu, mean ", indent, "", width,
 		    metric->name, (unsigned long long)count);
-		fputs(
-		    seconds_text(values[HISTOGRAM_BUCKETS] / count, name), out);
+		fputs(seconds_text(values[HISTOGRAM_BUCKETS] / count, name),
+		    out);
 		fprintf(out, ", p50 <= %s, p99 <= %s\n",
 		    histogram_quantile(values, 50),
 		    histogram_quantile(values, 99));
@@ -401,8 +401,8 @@ metrics_text(FILE *out, const struct conf *conf, const struct totals *sum,
 }
 
 static void
-print_json_metric(
-    struct json *json, const struct metric *metric, const uint64_t *values)
+print_json_metric(struct json *json, const struct metric *metric,
+    const uint64_t *values)
 {
 	char text[NUMBER_MAX];
 	unsigned i;
@@ -411,8 +411,8 @@ print_json_metric(
 	case KIND_COUNTER:
 	case KIND_GAUGE:
 	case KIND_SIGNED:
-		json_number(
-		    json, metric->name, number_text(metric, *values, text));
+		json_number(json, metric->name,
+		    number_text(metric, *values, text));
 		break;
 	case KIND_RCODES:
 		json_begin_object(json, "rcodes");
@@ -425,16 +425,16 @@ print_json_metric(
 	case KIND_HISTOGRAM:
 		json_begin_object(json, metric->name);
 		json_uint(json, "count", sum_values(values, HISTOGRAM_BUCKETS));
-		json_number(
-		    json, "sum", seconds_text(values[HISTOGRAM_BUCKETS], text));
+		json_number(json, "sum",
+		    seconds_text(values[HISTOGRAM_BUCKETS], text));
 		json_end_object(json);
 		break;
 	}
 }
 
 static void
-print_json_metrics(
-    struct json *json, const struct section *section, size_t row_index)
+print_json_metrics(struct json *json, const struct section *section,
+    size_t row_index)
 {
 	const struct metric *metric;
 
@@ -465,8 +465,8 @@ metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
 		json_begin_array(&json, buf);
 		for (i = 0; i < section->nrows; i++) {
 			json_begin_object(&json, NULL);
-			json_string(
-			    &json, "name", row_name(conf, section, i, buf));
+			json_string(&json, "name",
+			    row_name(conf, section, i, buf));
 			if (section->metrics == zone_metrics)
 				json_string(&json, "target",
 				    conf->targets[info->zones[i].target].name);
@@ -534,8 +534,8 @@ print_samples(FILE *out, const struct metric *metric, const char *row_labels,
 	case KIND_COUNTER:
 	case KIND_GAUGE:
 	case KIND_SIGNED:
-		print_series(
-		    out, name, "", row_labels, label, label_value(metric));
+		print_series(out, name, "", row_labels, label,
+		    label_value(metric));
 		print_value(out, metric, *values);
 		break;
 	case KIND_RCODES:
@@ -543,8 +543,8 @@ print_samples(FILE *out, const struct metric *metric, const char *row_labels,
 			/* Omit uncommon RCODEs until they occur. */
 			if (i > RCODE_NOTZONE && values[i] == 0)
 				continue;
-			print_series(
-			    out, name, "", row_labels, label, rcode_text(i));
+			print_series(out, name, "", row_labels, label,
+			    rcode_text(i));
 			print_value(out, metric, values[i]);
 		}
 		break;
@@ -555,8 +555,8 @@ print_samples(FILE *out, const struct metric *metric, const char *row_labels,
 			print_value(out, metric, sum_values(values, i + 1));
 		}
 		print_series(out, name, "_sum", row_labels, NULL, NULL);
-		fprintf(
-		    out, "%s\n", seconds_text(values[HISTOGRAM_BUCKETS], text));
+		fprintf(out, "%s\n",
+		    seconds_text(values[HISTOGRAM_BUCKETS], text));
 		print_series(out, name, "_count", row_labels, NULL, NULL);
 		print_value(out, metric, sum_values(values, HISTOGRAM_BUCKETS));
 		break;
@@ -575,8 +575,8 @@ print_metadata(FILE *out, const struct family *family)
 	};
 
 	fprintf(out, "# HELP ddns_mux_%s %s\n", family->name, family->help);
-	fprintf(
-	    out, "# TYPE ddns_mux_%s %s\n", family->name, types[family->kind]);
+	fprintf(out, "# TYPE ddns_mux_%s %s\n", family->name,
+	    types[family->kind]);
 }
 
 /* Prints a family if it has samples in section. No family spans several
@@ -598,8 +598,8 @@ print_family(FILE *out, const struct conf *conf, const struct section *section,
 				print_metadata(out, &families[family]);
 			format_labels(conf, section, row_index, row_labels);
 			print_samples(out, metric, row_labels,
-			    metric_values(
-				section_row(section, row_index), metric));
+			    metric_values(section_row(section, row_index),
+				metric));
 		}
 	}
 }
@@ -625,8 +625,8 @@ print_failing_keys(FILE *out, const struct conf *conf,
 		else if (info->is_key_blocked[i])
 			reason = counters_name(STAT_TOO_FEW_TARGETS);
 		format_labels(conf, section, i, row_labels);
-		print_series(
-		    out, family.name, "", row_labels, family.label, reason);
+		print_series(out, family.name, "", row_labels, family.label,
+		    reason);
 		fprintf(out, "%d\n", reason[0] != '\0');
 	}
 }

@@ -215,14 +215,14 @@ keys_print_json(struct json *json, const struct keys *keys)
 		json_begin_object(json, NULL);
 		json_string(json, "name",
 		    name_text(&keys->conf->clients[i].tsig.name, name));
-		json_string(
-		    json, "state", is_failing(keys, i) ? "failing" : "OK");
+		json_string(json, "state",
+		    is_failing(keys, i) ? "failing" : "OK");
 		json_uint(json, "accepted", summary.accepted);
 		json_uint(json, "succeeded", summary.succeeded);
 		json_uint(json, "rejected", summary.rejected);
 		json_uint(json, "failed", summary.failed);
-		json_uint(
-		    json, "accepted_at", unix_time_s(summary.accepted_us));
+		json_uint(json, "accepted_at",
+		    unix_time_s(summary.accepted_us));
 		print_error_json(json, &key->error);
 		json_end_object(json);
 	}

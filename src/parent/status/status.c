@@ -409,8 +409,8 @@ finite_quantile(const char *quantile)
 }
 
 static void
-print_json(
-    FILE *out, const struct status *status, const struct supervisor *supervisor)
+print_json(FILE *out, const struct status *status,
+    const struct supervisor *supervisor)
 {
 	struct json json = {.out = out};
 	struct blocked_list blocked = {.conf = supervisor->current->conf,
@@ -436,8 +436,8 @@ print_json(
 	json_number(&json, "p50_s", finite_quantile(status->p50_s));
 	json_number(&json, "p99_s", finite_quantile(status->p99_s));
 	json_begin_array(&json, "blocked");
-	availability_list_blocked(
-	    supervisor->current, print_blocked_json, &blocked);
+	availability_list_blocked(supervisor->current, print_blocked_json,
+	    &blocked);
 	json_end_array(&json);
 	table_print_json(&json, supervisor);
 	keys_print_json(&json, &status->keys);
@@ -462,8 +462,8 @@ status_print(FILE *out, const struct supervisor *supervisor,
 	fprintf(out, "%-*s%s, up for %s\n", LABEL_COLUMNS, "ddns-mux",
 	    PACKAGE_VERSION, age_text(status.uptime_s, age));
 	print_line(out, "state", daemon_states[status.state]);
-	status_describe_reasons(
-	    out, &status, supervisor, is_full, print_reason);
+	status_describe_reasons(out, &status, supervisor, is_full,
+	    print_reason);
 	status_describe_warning(out, supervisor->current, print_line);
 	status_describe_daemon(out, &status, supervisor, print_line);
 	print_table(out, supervisor, is_full);

@@ -259,8 +259,8 @@ put_header(FILE *out, const struct status_page *page, enum daemon_state state)
 }
 
 static void
-put_tables(
-    FILE *out, const struct supervisor *supervisor, const struct keys *keys)
+put_tables(FILE *out, const struct supervisor *supervisor,
+    const struct keys *keys)
 {
 	fprintf(out,
 	    "<div><table>\n"
@@ -278,8 +278,8 @@ put_tables(
 /* Prints the notes on keys and edit sources, at the full width because they can
  * be long. */
 static void
-put_notes(
-    FILE *out, const struct supervisor *supervisor, const struct keys *keys)
+put_notes(FILE *out, const struct supervisor *supervisor,
+    const struct keys *keys)
 {
 	fputs("<div class='notes'>", out);
 	keys_print_errors(out, keys, false, put_paragraph);
@@ -332,8 +332,8 @@ put_charts(FILE *out, const struct status_page *page, const struct conf *conf,
 	    columns[HISTORY_HOUR].heading, columns[HISTORY_DAY].heading);
 	for (i = 0; i < conf->ntargets; i++) {
 		lines[i + 1] = &health->targets[i].history;
-		fprintf(
-		    out, "<p class='label'>%s</p>\n", conf->targets[i].name);
+		fprintf(out, "<p class='label'>%s</p>\n",
+		    conf->targets[i].name);
 		svg_state_timeline(out, lines[i + 1], HISTORY_HOUR);
 		svg_state_timeline(out, lines[i + 1], HISTORY_DAY);
 	}
@@ -341,8 +341,8 @@ put_charts(FILE *out, const struct status_page *page, const struct conf *conf,
 	svg_legend(out);
 	fputs("</p>\n", out);
 	put_line_charts(out, "Updates per minute", lines, 1, svg_updates);
-	put_line_charts(
-	    out, "Mean latency (ms)", lines, 1 + conf->ntargets, svg_latency);
+	put_line_charts(out, "Mean latency (ms)", lines, 1 + conf->ntargets,
+	    svg_latency);
 	fputs("<p class='label'></p>\n", out);
 	put_axis(out, HISTORY_HOUR);
 	put_axis(out, HISTORY_DAY);

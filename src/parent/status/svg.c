@@ -45,8 +45,8 @@ svg_legend(FILE *out)
 }
 
 void
-svg_state_timeline(
-    FILE *out, const struct history *history, enum history_span span)
+svg_state_timeline(FILE *out, const struct history *history,
+    enum history_span span)
 {
 	unsigned i, first, state;
 
@@ -96,8 +96,8 @@ find_scale(const struct history *const *lines, size_t count,
 
 	while (count-- > 0) {
 		for (i = 0; i < HISTORY_POINTS; i++) {
-			while (
-			    value(history_point(lines[count], span, i)) > scale)
+			while (value(history_point(lines[count], span, i)) >
+			       scale)
 				scale *= steps[step++ % 4];
 		}
 	}
@@ -124,8 +124,8 @@ put_line(FILE *out, const struct history *history, enum history_span span,
 	fputs("'/><path class='dots' d='", out);
 	for (i = 0; i < HISTORY_POINTS; i++) {
 		if (v[i] >= 0 && (i == HISTORY_POINTS - 1 || v[i + 1] < 0))
-			fprintf(
-			    out, "M%u.5 %.1fh0", i, CURVE_HEIGHT * (1 - v[i]));
+			fprintf(out, "M%u.5 %.1fh0", i,
+			    CURVE_HEIGHT * (1 - v[i]));
 	}
 	fputs("'/>", out);
 }

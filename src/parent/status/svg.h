@@ -21,8 +21,8 @@ svg_value svg_latency;
 
 /* Prints a timeline of target states; taller bars are more severe. Time
  * without a known state is shaded. */
-void svg_state_timeline(
-    FILE *out, const struct history *history, enum history_span span);
+void svg_state_timeline(FILE *out, const struct history *history,
+    enum history_span span);
 /* Prints the legend for svg_state_timeline(), as a span element per state. */
 void svg_legend(FILE *out);
 /* Prints an automatically scaled chart with count lines. Line i has the CSS

@@ -46,8 +46,8 @@ zone_reason(const struct metrics_zone *synced, const struct health *health)
 
 /* Says how far the zone is behind if that is known, or else names its state. */
 static const char *
-zone_state_text(
-    const struct metrics_zone *synced, unsigned state, char text[CELL_MAX])
+zone_state_text(const struct metrics_zone *synced, unsigned state,
+    char text[CELL_MAX])
 {
 	uint64_t n = synced->missed_updates > 0 ? synced->missed_updates
 						: synced->pending;
@@ -195,8 +195,8 @@ missed_text(const struct missed_updates *missed, char text[HEALTH_TEXT_MAX])
 }
 
 static bool
-is_edit_source(
-    const struct generation *generation, const struct metrics_zone *synced)
+is_edit_source(const struct generation *generation,
+    const struct metrics_zone *synced)
 {
 	return conf_edit_source(generation->conf, synced->name) ==
 	       synced->target;
@@ -320,8 +320,8 @@ describe_edit_source(struct sbuf *text, const struct generation *generation,
     const struct target_health *target, size_t nzones, size_t ncopied)
 {
 	if (nzones < generation->conf->sync_zones.count)
-		sbuf_addf(
-		    text, " of %zu zone%s", nzones, nzones == 1 ? "" : "s");
+		sbuf_addf(text, " of %zu zone%s", nzones,
+		    nzones == 1 ? "" : "s");
 	if (target->state >= TARGET_DOWN)
 		sbuf_addf(text,
 		    ", but is %s, and edits on the others will be undone; send "
@@ -394,8 +394,8 @@ table_print_json(struct json *json, const struct supervisor *supervisor)
 
 		json_begin_object(json, NULL);
 		json_string(json, "name", targets[i].name);
-		json_string(
-		    json, "address", conf_target_address(&targets[i], text));
+		json_string(json, "address",
+		    conf_target_address(&targets[i], text));
 		json_string(json, "state", health_state_name(target->state));
 		json_string(json, "reason", health_reason(target, text));
 		json_uint(json, "changed_at", target->since_s);
@@ -414,14 +414,14 @@ table_print_json(struct json *json, const struct supervisor *supervisor)
 		json_begin_object(json, NULL);
 		json_string(json, "zone", name_text(synced->name, text));
 		json_string(json, "target", targets[synced->target].name);
-		json_string(
-		    json, "state", zone_states[zone_state(synced, health)]);
+		json_string(json, "state",
+		    zone_states[zone_state(synced, health)]);
 		json_string(json, "reason", zone_reason(synced, health));
 		json_string(json, "warning", synced->warning);
-		json_bool(
-		    json, "edit_source", is_edit_source(generation, synced));
-		json_bool(
-		    json, "edits_copied", are_edits_copied(synced, health));
+		json_bool(json, "edit_source",
+		    is_edit_source(generation, synced));
+		json_bool(json, "edits_copied",
+		    are_edits_copied(synced, health));
 		json_uint(json, "pending", synced->pending);
 		json_uint(json, "missed_updates", synced->missed_updates);
 		json_uint(json, "conflicts", synced->conflicts);

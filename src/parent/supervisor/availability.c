@@ -84,8 +84,8 @@ select_targets(const struct blocked_zone *blocked, enum obstacle obstacle)
 static target_set
 select_enabled(const struct blocked_zone *blocked)
 {
-	return targets_without(
-	    blocked->zone->targets, select_targets(blocked, OBSTACLE_DISABLED));
+	return targets_without(blocked->zone->targets,
+	    select_targets(blocked, OBSTACLE_DISABLED));
 }
 
 static void
@@ -131,8 +131,8 @@ judge_zones(struct assessment *assessment, size_t key, bool of_domains,
 
 			if (zone_health_is_domain(zone) != of_domains ||
 			    !targets_overlap(zone->targets, targets) ||
-			    !zone_set_covers(
-				&conf->clients[key].zones, &zone->name))
+			    !zone_set_covers(&conf->clients[key].zones,
+				&zone->name))
 				continue;
 			judge_pair(assessment, key, owner, zone);
 			involved |= zone->targets;
@@ -268,8 +268,8 @@ availability_add_cause(struct sbuf *text, const struct conf *conf,
 	const struct conf_client *key = &conf->clients[blocked->key];
 	target_set enabled = select_enabled(blocked);
 	target_set down = select_targets(blocked, OBSTACLE_DOWN);
-	unsigned required = conf_confirmations(
-	    route_strategy(conf, key), targets_count(enabled));
+	unsigned required = conf_confirmations(route_strategy(conf, key),
+	    targets_count(enabled));
 	enum obstacle obstacle;
 
 	if (!blocked->has_worker) {

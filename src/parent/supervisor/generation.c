@@ -23,10 +23,11 @@
 static bool
 raise_fd_limit(const struct conf *conf)
 {
-	return privs_raise_fd_limit(
-	    worker_max_fds(conf) +
-	    GENERATIONS_MAX * ((size_t)LISTENERS_MAX + conf->ntargets +
-				  5 * (size_t)conf->workers));
+	return privs_raise_fd_limit(worker_max_fds(conf) +
+				    GENERATIONS_MAX *
+					((size_t)LISTENERS_MAX +
+					    conf->ntargets +
+					    5 * (size_t)conf->workers));
 }
 
 static bool
@@ -38,8 +39,8 @@ list_zones(struct generation *generation)
 	generation->zones = calloc(set->count * generation->conf->ntargets + 1,
 	    sizeof(*generation->zones));
 	for (i = 0; generation->zones != NULL && i < set->count; i++) {
-		TARGETS_FOREACH (
-		    t, conf_zone_targets(generation->conf, &set->names[i]))
+		TARGETS_FOREACH (t,
+		    conf_zone_targets(generation->conf, &set->names[i]))
 			generation->zones[generation->nzones++] =
 			    (struct metrics_zone){
 				.name = &set->names[i], .target = t};
@@ -73,8 +74,8 @@ create_children(struct generation *generation)
 
 /* zone points into the generation's sync_zones. */
 static struct sync_status *
-zone_status(
-    const struct generation *generation, const struct name *zone, size_t target)
+zone_status(const struct generation *generation, const struct name *zone,
+    size_t target)
 {
 	size_t row = (size_t)(zone - generation->conf->sync_zones.names);
 
@@ -99,8 +100,8 @@ generation_read_zones(struct generation *generation)
 {
 	struct metrics_zone *synced;
 
-	_Static_assert(
-	    sizeof(synced->reason) == SYNC_REASON_SIZE, "sizes differ");
+	_Static_assert(sizeof(synced->reason) == SYNC_REASON_SIZE,
+	    "sizes differ");
 	for (synced = generation->zones;
 	     synced < generation->zones + generation->nzones; synced++) {
 		const struct sync_status *status =
@@ -115,17 +116,17 @@ generation_read_zones(struct generation *generation)
 		synced->conflicts = status->conflicts;
 		synced->repaired = status->repaired;
 		synced->verified_s = status->verified_s;
-		copy_text(
-		    synced->reason, status->reason, sizeof(synced->reason));
-		copy_text(
-		    synced->warning, status->warning, sizeof(synced->warning));
+		copy_text(synced->reason, status->reason,
+		    sizeof(synced->reason));
+		copy_text(synced->warning, status->warning,
+		    sizeof(synced->warning));
 		synced->has_warning = synced->warning[0] != '\0';
 	}
 }
 
 void
-generation_inherit_zones(
-    struct generation *generation, struct generation *previous)
+generation_inherit_zones(struct generation *generation,
+    struct generation *previous)
 {
 	const struct conf_target *old, *new;
 	const struct sync_status *before;
@@ -176,8 +177,8 @@ erase_secrets(void *env)
 }
 
 struct generation *
-generation_new(
-    struct generation_env *env, struct conf *conf, const struct listen_set *old)
+generation_new(struct generation_env *env, struct conf *conf,
+    const struct listen_set *old)
 {
 	struct generation *generation;
 
@@ -259,8 +260,8 @@ start_worker(struct generation *generation, struct child *child)
 }
 
 bool
-generation_start(
-    struct generation *generation, const struct live_settings *live)
+generation_start(struct generation *generation,
+    const struct live_settings *live)
 {
 	size_t i;
 
@@ -282,8 +283,8 @@ generation_is_ready(const struct generation *generation)
 {
 	size_t i = 0;
 
-	while (
-	    i < generation->conf->workers && generation->children[i].is_ready)
+	while (i < generation->conf->workers &&
+	       generation->children[i].is_ready)
 		i++;
 	return i == generation->conf->workers &&
 	       resolver_is_ready(&generation->resolver);
@@ -359,8 +360,8 @@ send_settings(const struct generation *generation, struct child *child)
 }
 
 void
-generation_verify_zone(
-    const struct generation *generation, const struct name *zone)
+generation_verify_zone(const struct generation *generation,
+    const struct name *zone)
 {
 	const struct child *owner =
 	    &generation->children[route_shard(zone, generation->conf->workers)];
@@ -376,8 +377,8 @@ generation_verify_zone(
 }
 
 void
-generation_send_settings(
-    struct generation *generation, const struct live_settings *live)
+generation_send_settings(struct generation *generation,
+    const struct live_settings *live)
 {
 	target_set disabled = generation->live_settings.disabled;
 	target_set unwritable = generation->live_settings.unwritable;
@@ -450,8 +451,8 @@ generation_tick(struct generation *generation)
 
 	if (generation->state != GENERATION_DRAINING &&
 	    resolver_tick(&generation->resolver))
-		generation_send_settings(
-		    generation, &generation->live_settings);
+		generation_send_settings(generation,
+		    &generation->live_settings);
 	/*
 	 * The workers were ready first, and the wait for the addresses has only
 	 * just ended, after supervisor_advance() has run. No event reports

@@ -77,13 +77,13 @@ struct generation *generation_new(struct generation_env *env, struct conf *conf,
     const struct listen_set *old);
 /* Frees generation and closes its listeners, except those in keep (may be
  * NULL). */
-void generation_free(
-    struct generation *generation, const struct listen_set *keep);
+void generation_free(struct generation *generation,
+    const struct listen_set *keep);
 
 /* Forks all workers with the given settings. On failure, logs the cause, drains
  * the workers already started and returns false. */
-bool generation_start(
-    struct generation *generation, const struct live_settings *live);
+bool generation_start(struct generation *generation,
+    const struct live_settings *live);
 /* Returns whether all workers have reported that they are ready, and the wait
  * for the targets' addresses is over. */
 bool generation_is_ready(const struct generation *generation);
@@ -105,19 +105,19 @@ uint64_t generation_tick(struct generation *generation);
  * because each generation has its own. If a pipe is full, generation_tick()
  * retries.
  */
-void generation_send_settings(
-    struct generation *generation, const struct live_settings *live);
+void generation_send_settings(struct generation *generation,
+    const struct live_settings *live);
 /* Asks the owner of a zone to compare it, if it is synced. If the pipe is full,
  * the request is lost, and the zone waits for its next routine pass. */
-void generation_verify_zone(
-    const struct generation *generation, const struct name *zone);
+void generation_verify_zone(const struct generation *generation,
+    const struct name *zone);
 /*
  * Returns the worker whose report on a target takes precedence: the report with
  * the worst state, and among those the oldest. Returns NULL if no worker is
  * running and ready.
  */
-const struct child *generation_find_reporter(
-    const struct generation *generation, size_t target);
+const struct child *
+generation_find_reporter(const struct generation *generation, size_t target);
 /* Refreshes generation->zones from the memory that the workers write. */
 void generation_read_zones(struct generation *generation);
 /*
@@ -125,8 +125,8 @@ void generation_read_zones(struct generation *generation);
  * sync_status) from previous, for each zone that is still synced and each
  * target that has kept its name and address.
  */
-void generation_inherit_zones(
-    struct generation *generation, struct generation *previous);
+void generation_inherit_zones(struct generation *generation,
+    struct generation *previous);
 /* Adds the counters of generation to sum, which is indexed according to
  * conf. */
 void generation_sum(const struct generation *generation, struct totals *sum,

@@ -51,8 +51,8 @@ derive_state(const struct target_health *target, bool is_disabled)
 }
 
 bool
-health_awaits_first_pass(
-    const struct health *health, const struct metrics_zone *synced)
+health_awaits_first_pass(const struct health *health,
+    const struct metrics_zone *synced)
 {
 	return synced->state == SYNC_UNVERIFIED && synced->pass_us == 0 &&
 	       health->targets[synced->target].state < TARGET_REFUSING;
@@ -185,8 +185,8 @@ resolver_need_of(enum target_state state)
 
 /* Counts the zones of target t by the result of their last check. */
 static void
-count_zones(
-    const struct generation *generation, size_t t, struct target_health *target)
+count_zones(const struct generation *generation, size_t t,
+    struct target_health *target)
 {
 	size_t worker, i;
 
@@ -230,8 +230,8 @@ log_refusal(const struct generation *generation, struct target_health *target)
 
 /* Tells the workers when target t begins or ceases to fail write tests. */
 static void
-share_write_failure(
-    struct generation *generation, size_t t, const struct target_health *target)
+share_write_failure(struct generation *generation, size_t t,
+    const struct target_health *target)
 {
 	struct live_settings *live = &generation->live_settings;
 	target_set before = live->unwritable;
@@ -259,8 +259,8 @@ update_target(struct health *health, struct generation *generation, size_t i)
 	strlcpy(target->lookup_error, resolved->error,
 	    sizeof(target->lookup_error));
 	count_zones(generation, i, target);
-	state = derive_state(
-	    target, targets_contain(generation->live_settings.disabled, i));
+	state = derive_state(target,
+	    targets_contain(generation->live_settings.disabled, i));
 	if (state != target->state) {
 		set_state(generation, target, state);
 		health->changes++;
@@ -272,8 +272,8 @@ update_target(struct health *health, struct generation *generation, size_t i)
 }
 
 void
-health_tick(
-    struct health *health, struct generation *generation, bool must_read_zones)
+health_tick(struct health *health, struct generation *generation,
+    bool must_read_zones)
 {
 	size_t i;
 

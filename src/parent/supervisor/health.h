@@ -73,8 +73,8 @@ struct health {
  * synced zones are read at most once per second, because each report from a
  * worker leads to a call.
  */
-void health_tick(
-    struct health *health, struct generation *generation, bool must_read_zones);
+void health_tick(struct health *health, struct generation *generation,
+    bool must_read_zones);
 /*
  * Returns whether the target is up, is in sync, and accepts updates of all
  * zones, according to checks and passes that began at or after since_us
@@ -93,8 +93,8 @@ health_is_serving(enum target_state state)
 const char *health_state_name(enum target_state state);
 
 /* Returns whether the first comparison of a zone on a target is imminent. */
-bool health_awaits_first_pass(
-    const struct health *health, const struct metrics_zone *synced);
+bool health_awaits_first_pass(const struct health *health,
+    const struct metrics_zone *synced);
 /* Returns whether a target is refusing because of its TSIG key. */
 bool health_rejects_key(const struct target_health *target);
 
@@ -103,7 +103,7 @@ bool health_rejects_key(const struct target_health *target);
 
 /* Returns why the target is down or refuses updates of some zone, or else "".
  * The result may point into text or into target. */
-const char *health_reason(
-    const struct target_health *target, char text[HEALTH_TEXT_MAX]);
+const char *health_reason(const struct target_health *target,
+    char text[HEALTH_TEXT_MAX]);
 
 #endif

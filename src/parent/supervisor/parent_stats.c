@@ -46,8 +46,8 @@ parent_stats_info(const struct supervisor *supervisor,
 }
 
 void
-parent_stats_inherit(
-    struct supervisor *supervisor, const struct generation *generation)
+parent_stats_inherit(struct supervisor *supervisor,
+    const struct generation *generation)
 {
 	const struct generation *old = supervisor->current;
 
@@ -94,8 +94,8 @@ parent_stats_write_file(struct supervisor *supervisor)
 	out = out_file_begin(conf->stats_file);
 	if (out != NULL)
 		metrics_prometheus(out, conf, sum, &info);
-	out_file_end(
-	    &supervisor->stats_file, "stats_file", conf->stats_file, out);
+	out_file_end(&supervisor->stats_file, "stats_file", conf->stats_file,
+	    out);
 	free(availability);
 	totals_free(sum);
 }

@@ -28,8 +28,8 @@ struct metrics_info parent_stats_info(const struct supervisor *supervisor,
 
 /* Moves the counters of exited workers from the current generation to its
  * successor. */
-void parent_stats_inherit(
-    struct supervisor *supervisor, const struct generation *generation);
+void parent_stats_inherit(struct supervisor *supervisor,
+    const struct generation *generation);
 
 /* Logs the sums of all workers' counters at level notice, unless
  * parent_stats_collect() fails. */

@@ -71,8 +71,8 @@ resolver_inherit(struct resolver *resolver, const struct resolver *previous)
 			continue;
 		result = (struct resolve_result){.count = 1,
 		    .addrs = {previous->addrs[old - previous->conf->targets]}};
-		if (resolve_filter(
-			&result, resolver->conf, resolver->addrs, i) == NULL)
+		if (resolve_filter(&result, resolver->conf, resolver->addrs,
+			i) == NULL)
 			resolver->addrs[i] = result.addrs[0];
 	}
 }
@@ -195,8 +195,8 @@ collect_result(struct resolver *resolver, size_t target)
 	close(resolved->fd);
 	resolved->pid = 0;
 	if (n != sizeof(result)) {
-		end_lookup(
-		    resolver, target, "the lookup timed out or was killed");
+		end_lookup(resolver, target,
+		    "the lookup timed out or was killed");
 		return false;
 	}
 	end_lookup(resolver, target,
@@ -210,8 +210,8 @@ collect_result(struct resolver *resolver, size_t target)
 	 * resolver may depend on this target.
 	 */
 	return !resolve_is_inconclusive(&result) &&
-	       set_addr(
-		   resolver, target, &resolver->conf->targets[target].addr);
+	       set_addr(resolver, target,
+		   &resolver->conf->targets[target].addr);
 }
 
 bool

@@ -49,8 +49,8 @@ void resolver_init(struct resolver *resolver, const struct conf *conf,
     void (*erase_secrets)(void *arg), void *arg);
 /* Adopts the addresses of targets whose name, host name and source_address are
  * unchanged, so that a reload does not depend on the system's resolver. */
-void resolver_inherit(
-    struct resolver *resolver, const struct resolver *previous);
+void resolver_inherit(struct resolver *resolver,
+    const struct resolver *previous);
 /* Kills the running lookups. */
 void resolver_close(struct resolver *resolver);
 

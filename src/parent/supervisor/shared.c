@@ -13,8 +13,8 @@
 static void *
 map_shared(size_t size)
 {
-	void *mem = mmap(
-	    NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANON, -1, 0);
+	void *mem = mmap(NULL, size, PROT_READ | PROT_WRITE,
+	    MAP_SHARED | MAP_ANON, -1, 0);
 
 	if (mem != MAP_FAILED)
 		return mem;
@@ -46,8 +46,8 @@ shared_open(struct shared *shared, const struct conf *conf)
 	if (shared->replay_table == NULL || shared->sync_cache == NULL ||
 	    shared->stamp_cache == NULL)
 		return false;
-	return generate_key(
-		   shared->sync_cache->key, sizeof(shared->sync_cache->key)) &&
+	return generate_key(shared->sync_cache->key,
+		   sizeof(shared->sync_cache->key)) &&
 	       generate_key(shared->stamp_cache->key,
 		   sizeof(shared->stamp_cache->key)) &&
 	       generate_key(shared->replay_table->secret,

@@ -46,8 +46,8 @@ static void log_reload(struct supervisor *supervisor, enum log_level level,
 
 /* Logs a line and appends it to the response to "reload". */
 static void
-log_reload(
-    struct supervisor *supervisor, enum log_level level, const char *fmt, ...)
+log_reload(struct supervisor *supervisor, enum log_level level, const char *fmt,
+    ...)
 {
 	char text[LOG_LINE_MAX];
 	va_list ap;
@@ -92,15 +92,15 @@ end_reload(struct supervisor *supervisor, bool is_ok)
 
 /* Matches targets by name, because a reload may change their indexes. */
 static void
-inherit_target_sets(
-    struct generation *generation, const struct generation *previous)
+inherit_target_sets(struct generation *generation,
+    const struct generation *previous)
 {
 	const struct conf_target *targets = previous->conf->targets, *same;
 	size_t i, old;
 
 	for (i = 0; i < generation->conf->ntargets; i++) {
-		same = conf_find_target(
-		    previous->conf, generation->conf->targets[i].name);
+		same = conf_find_target(previous->conf,
+		    generation->conf->targets[i].name);
 		if (same == NULL)
 			continue;
 		old = (size_t)(same - targets);
@@ -130,12 +130,12 @@ reload(struct supervisor *supervisor)
 	conf = conf_reader_load(supervisor->current->conf->file, &sink, false);
 	is_read = conf != NULL;
 	if (is_read)
-		generation = generation_new(
-		    &supervisor->env, conf, &supervisor->current->listen);
+		generation = generation_new(&supervisor->env, conf,
+		    &supervisor->current->listen);
 	if (generation != NULL) {
 		inherit_target_sets(generation, supervisor->current);
-		resolver_inherit(
-		    &generation->resolver, &supervisor->current->resolver);
+		resolver_inherit(&generation->resolver,
+		    &supervisor->current->resolver);
 	}
 	if (generation == NULL ||
 	    !generation_start(generation, &supervisor->live_settings)) {
@@ -150,8 +150,8 @@ reload(struct supervisor *supervisor)
 	conf_diff(supervisor->current->conf, generation->conf, log_change,
 	    supervisor);
 	if (reload->text.len == previous_len && !reload->text.truncated)
-		log_reload(
-		    supervisor, LEVEL_NOTICE, "reload: no setting has changed");
+		log_reload(supervisor, LEVEL_NOTICE,
+		    "reload: no setting has changed");
 }
 
 /* A reload waits until only the serving generation is left, because two old
@@ -187,8 +187,8 @@ replace_current(struct supervisor *supervisor, struct generation *generation)
 			apply_log_level(supervisor, generation->conf);
 	}
 	if (is_stale)
-		(void)disabled_save(
-		    generation->conf, generation->live_settings.disabled);
+		(void)disabled_save(generation->conf,
+		    generation->live_settings.disabled);
 	supervisor->current = generation;
 }
 
@@ -333,10 +333,10 @@ free_exited(struct supervisor *supervisor)
 		if (generation == current || !generation_has_exited(generation))
 			continue;
 		if (current != NULL)
-			generation_sum(
-			    generation, current->base, current->conf);
-		generation_free(
-		    generation, current != NULL ? &current->listen : NULL);
+			generation_sum(generation, current->base,
+			    current->conf);
+		generation_free(generation,
+		    current != NULL ? &current->listen : NULL);
 	}
 	if (current != NULL && generation_has_exited(current) &&
 	    TAILQ_FIRST(&supervisor->env.list) == current &&
@@ -382,8 +382,8 @@ supervisor_prepare_poll(struct supervisor *supervisor, struct pollfd *pfd)
 }
 
 void
-supervisor_handle_events(
-    struct supervisor *supervisor, const struct pollfd *pfd)
+supervisor_handle_events(struct supervisor *supervisor,
+    const struct pollfd *pfd)
 {
 	struct generation *generation;
 	size_t i;
@@ -403,8 +403,8 @@ supervisor_send_settings(struct supervisor *supervisor)
 	struct generation *generation;
 
 	TAILQ_FOREACH (generation, &supervisor->env.list, link)
-		generation_send_settings(
-		    generation, &supervisor->live_settings);
+		generation_send_settings(generation,
+		    &supervisor->live_settings);
 }
 
 void
@@ -416,8 +416,8 @@ supervisor_set_log_level(struct supervisor *supervisor, enum log_level level)
 }
 
 int
-supervisor_set_disabled(
-    struct supervisor *supervisor, const char *name, bool is_disabled)
+supervisor_set_disabled(struct supervisor *supervisor, const char *name,
+    bool is_disabled)
 {
 	const struct conf_target *target;
 	struct generation *generation;

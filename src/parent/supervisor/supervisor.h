@@ -77,23 +77,23 @@ void supervisor_stop(struct supervisor *supervisor, enum supervisor_state why);
 
 /* Fills pfd with the pipes from all workers. Returns the number of entries,
  * which is at most SUPERVISOR_PFDS_MAX. */
-size_t supervisor_prepare_poll(
-    struct supervisor *supervisor, struct pollfd *pfd);
+size_t supervisor_prepare_poll(struct supervisor *supervisor,
+    struct pollfd *pfd);
 /* Reads the workers' output after poll(). pfd must have been filled by
  * supervisor_prepare_poll(), and no generation added or freed since. */
-void supervisor_handle_events(
-    struct supervisor *supervisor, const struct pollfd *pfd);
+void supervisor_handle_events(struct supervisor *supervisor,
+    const struct pollfd *pfd);
 
 /* Sends supervisor->live_settings to all workers. Call after changing them. */
 void supervisor_send_settings(struct supervisor *supervisor);
 /* Sets the log level of all processes, until a reload changes log_level. */
-void supervisor_set_log_level(
-    struct supervisor *supervisor, enum log_level level);
+void supervisor_set_log_level(struct supervisor *supervisor,
+    enum log_level level);
 /*
  * Disables or enables forwarding to a target. Requires supervisor->current.
  * Returns 0, or an errno value if the change could not be saved in state_dir.
  */
-int supervisor_set_disabled(
-    struct supervisor *supervisor, const char *name, bool is_disabled);
+int supervisor_set_disabled(struct supervisor *supervisor, const char *name,
+    bool is_disabled);
 
 #endif

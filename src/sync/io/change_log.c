@@ -49,8 +49,8 @@ wait_for_reader(const struct session *session)
 
 /* Logs a record in zone-file syntax, a long one in several lines. */
 static void
-log_removed(
-    struct change_log *log, size_t target, const struct rr *rr, bool is_certain)
+log_removed(struct change_log *log, size_t target, const struct rr *rr,
+    bool is_certain)
 {
 	const char *event = is_certain ? "removed" : "possibly removed";
 	const struct session *session = log->session;
@@ -113,8 +113,8 @@ change_log_record(struct change_log *log, size_t target, const struct rr *rr,
 }
 
 void
-change_log_edit(
-    const struct change_log *log, const struct diff_name *name, size_t source)
+change_log_edit(const struct change_log *log, const struct diff_name *name,
+    size_t source)
 {
 	const struct conf_target *targets = log->session->conf->targets;
 	char buf[LOG_LINE_MAX], name_buf[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];

@@ -31,8 +31,8 @@ void change_log_record(struct change_log *log, size_t target,
     const struct rr *rr, bool is_added, bool is_certain);
 /* Logs each edited RRset of a name, which is to be copied from the source
  * (doc/design/SYNC.md 2, rule 6). */
-void change_log_edit(
-    const struct change_log *log, const struct diff_name *name, size_t source);
+void change_log_edit(const struct change_log *log, const struct diff_name *name,
+    size_t source);
 /* Passes a line of a struct audit to log_record(). arg is not used. */
 void change_log_emit(void *arg, const char *line);
 

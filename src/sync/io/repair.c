@@ -89,8 +89,8 @@ is_running(const struct repair *repair)
 bool
 repair_is_pending(const struct diff_write *write, size_t target)
 {
-	return targets_contain(
-	    targets_without(write->targets, write->written), target);
+	return targets_contain(targets_without(write->targets, write->written),
+	    target);
 }
 
 static struct diff_write *
@@ -135,8 +135,8 @@ add_stamp(struct repair *repair, struct builder *builder,
     const struct stamp *stamp)
 {
 	if (repair->kind != REPAIR_PLAIN)
-		metadata_add_stamp(
-		    builder, section, repair->diff->zone, &name->hash, stamp);
+		metadata_add_stamp(builder, section, repair->diff->zone,
+		    &name->hash, stamp);
 }
 
 /*
@@ -146,8 +146,8 @@ add_stamp(struct repair *repair, struct builder *builder,
 static uint64_t
 pause_before_batch(struct repair *repair)
 {
-	session_sleep(
-	    repair->session, mono_min(repair->batch.previous_us / 2, BATCH_US));
+	session_sleep(repair->session,
+	    mono_min(repair->batch.previous_us / 2, BATCH_US));
 	return mono_us();
 }
 
@@ -357,8 +357,8 @@ is_refusal(int rcode)
 }
 
 static void
-describe_refusal(
-    struct repair *repair, const struct diff_record *rrset, int rcode)
+describe_refusal(struct repair *repair, const struct diff_record *rrset,
+    int rcode)
 {
 	char owner[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
 	struct rr rr;
@@ -396,8 +396,8 @@ replaces_cname(const struct repair *repair, const struct diff_name *name)
 
 /* Writes one RRset with its own version. Returns the RCODE. */
 static int
-write_one(
-    struct repair *repair, struct diff_name *name, struct diff_record *rrset)
+write_one(struct repair *repair, struct diff_name *name,
+    struct diff_record *rrset)
 {
 	struct stamp stamp = name->guard;
 	int rcode = prepare_cname(repair, name, rrset);
@@ -579,8 +579,8 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 		 * transfer: the repair would put the older records back.
 		 * Test: test_repair_of_a_name.
 		 */
-		add_stamp(
-		    repair, builder, MSG_PREREQ, names[i], &names[i]->guard);
+		add_stamp(repair, builder, MSG_PREREQ, names[i],
+		    &names[i]->guard);
 	for (i = 0; i < count; i++) {
 		for (rrset = records_of(repair, names[i]); rrset != NULL;
 		     rrset = diff_next_rrset(rrset)) {
@@ -600,12 +600,12 @@ write_batch(struct repair *repair, struct diff_name **names, size_t count)
 		write_batch(repair, names + count / 2, count - count / 2);
 	} else if (is_refusal(rcode)) {
 		/* The server may still accept some of the name's RRsets. */
-		count_result(
-		    repair, names[0], write_separately(repair, names[0]));
+		count_result(repair, names[0],
+		    write_separately(repair, names[0]));
 	} else {
 		for (i = 0; i < count; i++) {
-			report_changes(
-			    repair, records_of(repair, names[i]), NULL, rcode);
+			report_changes(repair, records_of(repair, names[i]),
+			    NULL, rcode);
 			count_result(repair, names[i], rcode);
 		}
 	}
@@ -631,8 +631,8 @@ write_round(struct repair *repair)
 		     next++) {
 			struct diff_name *name = &repair->diff->names[next];
 
-			if (!repair_is_pending(
-				write_of(repair, name), repair->target))
+			if (!repair_is_pending(write_of(repair, name),
+				repair->target))
 				continue;
 			/*
 			 * Use separate messages around a CNAME. In one, the
@@ -647,8 +647,8 @@ write_round(struct repair *repair)
 		repair->is_checked = false;
 		nwritten = repair->nwritten;
 		write_batch(repair, batch, count);
-		end_batch(
-		    repair, start_us, repair->nwritten == nwritten + count);
+		end_batch(repair, start_us,
+		    repair->nwritten == nwritten + count);
 		if (repair->progress != NULL)
 			repair->progress(repair);
 	}
@@ -663,8 +663,8 @@ repair_names(struct repair *repair)
 		struct diff_name *name = &repair->diff->names[i];
 
 		if (repair_is_pending(write_of(repair, name), repair->target))
-			(void)diff_stamp(
-			    repair->diff, name, repair->target, &name->guard);
+			(void)diff_stamp(repair->diff, name, repair->target,
+			    &name->guard);
 	}
 	/*
 	 * Repeat while there is progress, because records depend on each other.
@@ -672,8 +672,8 @@ repair_names(struct repair *repair)
 	 */
 	do
 		write_round(repair);
-	while (
-	    repair->nrefused > 0 && repair->has_progress && is_running(repair));
+	while (repair->nrefused > 0 && repair->has_progress &&
+	       is_running(repair));
 }
 
 bool

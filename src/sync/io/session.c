@@ -50,8 +50,8 @@ session_new(const struct conf *conf, struct addr_table *addrs)
 	session->conns = calloc(conf->ntargets, sizeof(*session->conns));
 	for (t = 0; session->conns != NULL && t < conf->ntargets; t++) {
 		session->conns[t].fd = -1;
-		ok &= conf_tsig_hmac(
-		    &conf->targets[t].tsig, &session->conns[t].hmac);
+		ok &= conf_tsig_hmac(&conf->targets[t].tsig,
+		    &session->conns[t].hmac);
 	}
 	if (session->conns != NULL && ok)
 		return session;
@@ -84,8 +84,8 @@ session_free(struct session *session)
 }
 
 void
-session_begin(
-    struct session *session, const struct name *zone, target_set targets)
+session_begin(struct session *session, const struct name *zone,
+    target_set targets)
 {
 	size_t t;
 
@@ -136,8 +136,8 @@ session_sleep(struct session *session, uint64_t duration_us)
 
 	while (mono_us() < until_us &&
 	       targets_overlap(session->targets, session->usable))
-		sock_poll(
-		    NULL, 0, mono_min(until_us, mono_us() + ABORT_CHECK_US));
+		sock_poll(NULL, 0,
+		    mono_min(until_us, mono_us() + ABORT_CHECK_US));
 }
 
 bool
@@ -160,8 +160,8 @@ send_request(struct session *session, size_t target, size_t len)
 	}
 	/* Name an unresolved host, which the socket's error would not. */
 	if (conn->addr.sa.sa_family == AF_UNSPEC) {
-		session_fail(
-		    session, target, "%s has no usable address", conf->host);
+		session_fail(session, target, "%s has no usable address",
+		    conf->host);
 		return;
 	}
 	/*
@@ -203,11 +203,11 @@ handle_ready(struct session *session, size_t target)
 		 * PowerDNS closes the connection after the SOA if 100 records
 		 * exceed one message, or if one is malformed.
 		 */
-		session_fail(
-		    session, target, "AXFR aborted by the server; see its log");
+		session_fail(session, target,
+		    "AXFR aborted by the server; see its log");
 	} else if (io == STREAM_CLOSED) {
-		session_fail(
-		    session, target, "connection closed by the server");
+		session_fail(session, target,
+		    "connection closed by the server");
 	} else if (conn->out.start == conn->out.end) {
 		/*
 		 * Acknowledge at once, or Nagle's algorithm delays the rest of
@@ -255,8 +255,8 @@ poll_targets(struct session *session, target_set targets, unsigned max_idle,
 		if (!targets_contain(session->usable, t))
 			session_fail(session, t, "down or disabled");
 		else if (is_too_long)
-			session_fail(
-			    session, t, "timeout while receiving its response");
+			session_fail(session, t,
+			    "timeout while receiving its response");
 		else if (is_ready)
 			handle_ready(session, t);
 		else if (now_us - conn->active_us >= idle_us)
@@ -313,11 +313,11 @@ session_exchange(struct session *session, size_t target)
 			return SESSION_FAILED;
 		poll_targets(session, targets_only(target), EXCHANGE_DURATION,
 		    EXCHANGE_DURATION);
-	} while ((session->response = stream_next(
-		      &conn->in, &session->response_len)) == NULL);
+	} while ((session->response = stream_next(&conn->in,
+		      &session->response_len)) == NULL);
 
-	forward_check_response(
-	    &expected, session->response, session->response_len, &response);
+	forward_check_response(&expected, session->response,
+	    session->response_len, &response);
 	if (!session_accepts_response(&response)) {
 		session_fail(session, target,
 		    "invalid response (%s); see the server's log",
@@ -336,8 +336,8 @@ session_exchange(struct session *session, size_t target)
 }
 
 bool
-session_query_soa(
-    struct session *session, size_t target, struct rr *soa, uint32_t *serial)
+session_query_soa(struct session *session, size_t target, struct rr *soa,
+    uint32_t *serial)
 {
 	int rcode;
 
@@ -361,16 +361,16 @@ enum msg_answer
 session_query(struct session *session, size_t target, const struct name *name,
     uint16_t type, struct rr *rr)
 {
-	builder_init(
-	    &session->builder, session->request, OPCODE_QUERY, name, type);
+	builder_init(&session->builder, session->request, OPCODE_QUERY, name,
+	    type);
 	if (!session_is_rcode(session_exchange(session, target)))
 		return MSG_ANSWER_FAILED;
 	return msg_find_answer(session->response, session->response_len, rr);
 }
 
 bool
-session_query_marker(
-    struct session *session, size_t target, struct marker *marker)
+session_query_marker(struct session *session, size_t target,
+    struct marker *marker)
 {
 	struct name owner = metadata_owner(session->zone, NULL);
 	struct rr rr;
@@ -385,8 +385,8 @@ static void
 fail_comparison(struct session *session, size_t target, const struct diff *diff)
 {
 	if (targets_contain(diff->too_large, target))
-		session_fail(
-		    session, target, "too large to compare; see ddns-mux(8)");
+		session_fail(session, target,
+		    "too large to compare; see ddns-mux(8)");
 	else
 		session_fail(session, target, "out of memory");
 }
@@ -410,8 +410,8 @@ fail_transfer(struct session *session, size_t target)
 		session_fail(session, target, "AXFR failed: %s at %.200s",
 		    transfer->error, name_text(&transfer->bad_owner, owner));
 	else
-		session_fail(
-		    session, target, "AXFR failed: %s", transfer->error);
+		session_fail(session, target, "AXFR failed: %s",
+		    transfer->error);
 }
 
 static bool
@@ -438,8 +438,8 @@ read_transfer(struct session *session, size_t target,
 	       xfr_in_handle_response(&conn->xfr, msg, len, now_s)) {
 		conn->received += len;
 		while (xfr_in_next_canonical(&conn->xfr, &record)) {
-			receiver->receive(
-			    session, target, &record, receiver->arg);
+			receiver->receive(session, target, &record,
+			    receiver->arg);
 			if (!targets_contain(session->targets, target))
 				return false;
 		}
@@ -474,8 +474,8 @@ yield_if_overdue(struct session *session, target_set running, uint64_t start_us)
 }
 
 void
-session_read_zone(
-    struct session *session, const struct session_receiver *receiver)
+session_read_zone(struct session *session,
+    const struct session_receiver *receiver)
 {
 	uint64_t start_us = mono_us();
 	target_set running = session->targets;
@@ -489,8 +489,8 @@ session_read_zone(
 			session->signed_request));
 	running &= session->targets;
 	while (!targets_is_empty(running)) {
-		poll_targets(
-		    session, running, TRANSFER_IDLE, TRANSFER_DURATION);
+		poll_targets(session, running, TRANSFER_IDLE,
+		    TRANSFER_DURATION);
 		TARGETS_FOREACH (t, running & session->targets) {
 			if (!read_transfer(session, t, receiver))
 				targets_remove(&running, t);

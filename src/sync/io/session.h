@@ -75,8 +75,8 @@ struct session *session_new(const struct conf *conf, struct addr_table *addrs);
 void session_free(struct session *session);
 /* Selects the zone and targets for the next calls, and clears all errors. Those
  * calls use the addresses that the targets have now. */
-void session_begin(
-    struct session *session, const struct name *zone, target_set targets);
+void session_begin(struct session *session, const struct name *zone,
+    target_set targets);
 /* Closes the connections. They are opened again on demand. */
 void session_disconnect(struct session *session);
 /* Stores an error text for a target, closes its connection, and removes it from
@@ -115,8 +115,8 @@ int session_exchange(struct session *session, size_t target);
  * or if the response has no authoritative SOA record, which also fails the
  * target.
  */
-bool session_query_soa(
-    struct session *session, size_t target, struct rr *soa, uint32_t *serial);
+bool session_query_soa(struct session *session, size_t target, struct rr *soa,
+    uint32_t *serial);
 /*
  * Queries a target, and finds the first answer as msg_find_answer() does. *rr
  * points into session->response. Also returns MSG_ANSWER_FAILED if
@@ -126,8 +126,8 @@ enum msg_answer session_query(struct session *session, size_t target,
     const struct name *name, uint16_t type, struct rr *rr);
 /* Queries a target's marker (doc/design/SYNC.md 4). Returns false if the query
  * fails, or the marker is missing or malformed. */
-bool session_query_marker(
-    struct session *session, size_t target, struct marker *marker);
+bool session_query_marker(struct session *session, size_t target,
+    struct marker *marker);
 /*
  * Transfers the zone from session->targets in parallel (RFC 5936), as the first
  * or the second transfer of diff, and ends that transfer. Sets diff->zone. The
@@ -152,14 +152,14 @@ struct session_receiver {
  * the records of xfr_in_next_canonical() to the receiver. Targets fail, or
  * are abandoned, as in session_transfer().
  */
-void session_read_zone(
-    struct session *session, const struct session_receiver *receiver);
+void session_read_zone(struct session *session,
+    const struct session_receiver *receiver);
 /* Returns the serial in the last session_transfer() from one of
  * session->targets. */
 uint32_t session_transfer_serial(const struct session *session, size_t target);
 /* Returns the DNSSEC keys in the last session_transfer() from one of
  * session->targets. */
-struct signing session_transfer_signing(
-    const struct session *session, size_t target);
+struct signing session_transfer_signing(const struct session *session,
+    size_t target);
 
 #endif

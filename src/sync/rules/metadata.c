@@ -34,8 +34,8 @@ metadata_hash(const struct name *name, struct name_hash *hash)
 }
 
 bool
-metadata_parse_owner(
-    const struct name *owner, const struct name *zone, struct name_hash *hash)
+metadata_parse_owner(const struct name *owner, const struct name *zone,
+    struct name_hash *hash)
 {
 	if (owner->data[0] != sizeof(hash->label) ||
 	    owner->len !=
@@ -130,8 +130,8 @@ metadata_parse_stamp(struct rd rdata, struct stamp *stamp)
 		rd_sub(&labels, rd_u8(&labels), &label);
 		version = read_hex(&label);
 		while (rd_ok(&label))
-			(void)version_raise(
-			    stamp, (uint16_t)read_hex(&label), version);
+			(void)version_raise(stamp, (uint16_t)read_hex(&label),
+			    version);
 	}
 	if (stamp->count == 0)
 		return false;
@@ -265,8 +265,8 @@ metadata_parse_request(const uint8_t *data, size_t len, struct request *request)
 
 /* Adds the record of a PROBE_WRITE or PROBE_ERASE. */
 static void
-add_write_test(
-    struct builder *builder, enum probe_kind kind, const struct name *zone)
+add_write_test(struct builder *builder, enum probe_kind kind,
+    const struct name *zone)
 {
 	struct stamp stamp = {.count = 0};
 	struct name_hash hash;
@@ -278,8 +278,8 @@ add_write_test(
 }
 
 void
-metadata_build_probe(
-    struct probe *probe, enum probe_kind kind, const struct name *zone)
+metadata_build_probe(struct probe *probe, enum probe_kind kind,
+    const struct name *zone)
 {
 	struct name owner = probe_owner(zone);
 	uint8_t buf[DNS_MSG_MAX];

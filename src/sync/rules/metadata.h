@@ -28,11 +28,11 @@ struct name_hash {
 bool metadata_hash(const struct name *name, struct name_hash *hash);
 /* Extracts the hash from a lower-case name at or below _ddns-mux.ZONE. Returns
  * false unless it has one more label, of the length of a hash. */
-bool metadata_parse_owner(
-    const struct name *owner, const struct name *zone, struct name_hash *hash);
+bool metadata_parse_owner(const struct name *owner, const struct name *zone,
+    struct name_hash *hash);
 /* Returns the owner of a stamp, or of the marker if hash is NULL. */
-struct name metadata_owner(
-    const struct name *zone, const struct name_hash *hash);
+struct name metadata_owner(const struct name *zone,
+    const struct name_hash *hash);
 
 /* Parses the RDATA of a stamp (doc/design/SYNC.md 4). Returns false if it is
  * malformed, or a version exceeds VERSION_MAX. */
@@ -62,23 +62,23 @@ void metadata_add_marker_deletion(struct builder *builder,
     const struct name *zone, const struct marker *marker);
 /* Adds updates that change nothing, but that a target refuses unless it lets
  * our key write markers and stamps. */
-void metadata_add_permission_check(
-    struct builder *builder, const struct name *zone);
+void metadata_add_permission_check(struct builder *builder,
+    const struct name *zone);
 /* Finishes a message as a request to a target. *request points into the
  * builder's buffer. Returns false if the message is too large. */
 bool metadata_end_request(struct builder *builder, struct request *request);
 /* Makes *request a request to a target from len bytes that
  * metadata_end_request() has produced earlier. *request points into data. */
-void metadata_parse_request(
-    const uint8_t *data, size_t len, struct request *request);
+void metadata_parse_request(const uint8_t *data, size_t len,
+    struct request *request);
 /*
  * Builds any step of a probe of a synced zone, except PROBE_QUERY. PROBE_UPDATE
  * changes nothing, but needs the permission to write markers and stamps. At
  * least one of PROBE_WRITE and PROBE_ERASE changes the zone (doc/design/SYNC.md
  * 4).
  */
-void metadata_build_probe(
-    struct probe *probe, enum probe_kind kind, const struct name *zone);
+void metadata_build_probe(struct probe *probe, enum probe_kind kind,
+    const struct name *zone);
 
 /* Returns whether a failed guard can cause this RCODE (RFC 2136 3.2.5). */
 static inline bool

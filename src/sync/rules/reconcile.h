@@ -33,8 +33,8 @@ enum reconcile_risk { RISK_NONE, RISK_MASS_DELETION, RISK_EMPTY_ZONE };
 
 /* Raises start_version to the versions that are ahead of now_ms (Unix time).
  * Call it for the command's first comparison only. */
-void reconcile_skip_future(
-    struct reconcile *reconcile, const struct diff *diff, uint64_t now_ms);
+void reconcile_skip_future(struct reconcile *reconcile, const struct diff *diff,
+    uint64_t now_ms);
 /*
  * Sets reconcile->marker to the source's marker, or to another target's if the
  * source has no final one. Sets reconcile->wrong_markers to the targets whose
@@ -51,7 +51,7 @@ void reconcile_name(struct reconcile *reconcile, const struct diff *diff,
     struct diff_name *name, uint64_t now_ms, uint32_t random);
 /* Returns the risk of a plan for a whole zone, after reconcile_name(). A mass
  * deletion is as in doc/design/SYNC.md 2, rule 7, or affects most names. */
-enum reconcile_risk reconcile_find_risk(
-    const struct reconcile *reconcile, const struct diff *diff);
+enum reconcile_risk reconcile_find_risk(const struct reconcile *reconcile,
+    const struct diff *diff);
 
 #endif

@@ -33,8 +33,8 @@ find_entry(struct stamp_cache *cache, uint64_t id)
 }
 
 void
-stamp_cache_store(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t now_us)
+stamp_cache_store(struct stamp_cache *cache, const struct txn *txn,
+    uint64_t now_us)
 {
 	const struct txn_name *name;
 
@@ -51,8 +51,8 @@ stamp_cache_store(
 }
 
 bool
-stamp_cache_has_newer(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t since_us)
+stamp_cache_has_newer(struct stamp_cache *cache, const struct txn *txn,
+    uint64_t since_us)
 {
 	const struct txn_name *name;
 	size_t i;

@@ -26,12 +26,12 @@ struct stamp_cache {
 
 /* Stores the new stamps of an update, and evicts the oldest entries of full
  * sets (doc/design/SYNC.md 2, rule 3). */
-void stamp_cache_store(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t now_us);
+void stamp_cache_store(struct stamp_cache *cache, const struct txn *txn,
+    uint64_t now_us);
 /* Returns whether a stored version of one of the update's names is higher than
  * those that txn_find_holders() has found. Ignores the entries that were stored
  * before since_us, such as the time at which all targets were last equal. */
-bool stamp_cache_has_newer(
-    struct stamp_cache *cache, const struct txn *txn, uint64_t since_us);
+bool stamp_cache_has_newer(struct stamp_cache *cache, const struct txn *txn,
+    uint64_t since_us);
 
 #endif

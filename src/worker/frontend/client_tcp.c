@@ -74,8 +74,8 @@ struct tcp_server {
 static const struct request no_request = {.is_tcp = true};
 
 struct tcp_server *
-client_tcp_new(
-    const struct conf *conf, struct worker_stats *stats, const uint64_t *now_us)
+client_tcp_new(const struct conf *conf, struct worker_stats *stats,
+    const uint64_t *now_us)
 {
 	struct tcp_server *server = calloc(1, sizeof(*server));
 	size_t i, max = conf->max_tcp_clients;
@@ -138,8 +138,8 @@ after_us(const struct tcp_server *server, unsigned seconds)
 }
 
 static void
-set_state(
-    struct tcp_server *server, struct tcp_client *client, enum conn_state state)
+set_state(struct tcp_server *server, struct tcp_client *client,
+    enum conn_state state)
 {
 	client->state = state;
 	switch (state) {
@@ -160,8 +160,8 @@ set_state(
 
 /* Closes a connection and counts the cause. */
 static void
-close_and_count(
-    struct tcp_server *server, struct tcp_client *client, enum counter cause)
+close_and_count(struct tcp_server *server, struct tcp_client *client,
+    enum counter cause)
 {
 	worker_stats_count(server->stats, cause, &client->from, &no_request);
 	set_state(server, client, CONN_CLOSED);
@@ -291,8 +291,8 @@ has_capacity(const struct tcp_server *server, const struct tcp_client *client)
 	    server->inflight >= server->conf->max_inflight_updates / 4)
 		return false;
 	return client->inflight < PIPELINED_MAX &&
-	       stream_has_space(
-		   &client->out, (client->inflight + 1) * RESPONSE_SPACE);
+	       stream_has_space(&client->out,
+		   (client->inflight + 1) * RESPONSE_SPACE);
 }
 
 /* Returns whether to read the socket. Buffered requests are processed first. */
@@ -305,8 +305,8 @@ may_read(const struct tcp_server *server, const struct tcp_client *client)
 
 /* Returns whether a buffered request can be processed now. */
 static bool
-has_ready_request(
-    const struct tcp_server *server, const struct tcp_client *client)
+has_ready_request(const struct tcp_server *server,
+    const struct tcp_client *client)
 {
 	return stream_has_message(&client->in) && has_capacity(server, client);
 }
@@ -323,8 +323,8 @@ deadline_us(const struct tcp_server *server, const struct tcp_client *client)
 }
 
 size_t
-client_tcp_prepare_poll(
-    struct tcp_server *server, struct pollfd *pfd, uint64_t *due_us)
+client_tcp_prepare_poll(struct tcp_server *server, struct pollfd *pfd,
+    uint64_t *due_us)
 {
 	size_t i;
 
@@ -444,8 +444,8 @@ has_too_many(const struct tcp_server *server, const struct conf_client *key)
 static void
 end_input(struct tcp_server *server, struct tcp_client *client)
 {
-	worker_stats_count(
-	    server->stats, STAT_TCP_LIMIT, &client->from, &no_request);
+	worker_stats_count(server->stats, STAT_TCP_LIMIT, &client->from,
+	    &no_request);
 	client->in.start = client->in.end = 0;
 	set_state(server, client, CONN_PEER_DONE);
 }
@@ -532,8 +532,8 @@ find_client(const struct request_origin *to)
 }
 
 void
-client_tcp_set_authenticated(
-    const struct request_origin *to, const struct conf_client *key)
+client_tcp_set_authenticated(const struct request_origin *to,
+    const struct conf_client *key)
 {
 	struct tcp_client *client = find_client(to);
 
@@ -542,8 +542,8 @@ client_tcp_set_authenticated(
 }
 
 void
-client_tcp_request_done(
-    struct tcp_server *server, const struct request_origin *to)
+client_tcp_request_done(struct tcp_server *server,
+    const struct request_origin *to)
 {
 	struct tcp_client *client = find_client(to);
 
@@ -557,8 +557,8 @@ client_tcp_request_done(
 }
 
 size_t
-client_tcp_response_limit(
-    struct tcp_server *server, const struct request_origin *to)
+client_tcp_response_limit(struct tcp_server *server,
+    const struct request_origin *to)
 {
 	struct tcp_client *client;
 	size_t used;
@@ -575,8 +575,8 @@ client_tcp_response_limit(
 }
 
 void
-client_tcp_respond(
-    const struct request_origin *to, const uint8_t *wire, size_t len)
+client_tcp_respond(const struct request_origin *to, const uint8_t *wire,
+    size_t len)
 {
 	struct tcp_client *client = find_client(to);
 

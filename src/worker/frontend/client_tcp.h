@@ -40,12 +40,12 @@ void client_tcp_accept(struct tcp_server *server, int listen_fd);
 
 /* Fills one pollfd per connection (at most conf->max_tcp_clients) and
  * returns their number. Lowers *due_us to the earliest connection timeout. */
-size_t client_tcp_prepare_poll(
-    struct tcp_server *server, struct pollfd *pfd, uint64_t *due_us);
+size_t client_tcp_prepare_poll(struct tcp_server *server, struct pollfd *pfd,
+    uint64_t *due_us);
 /* Reads and writes as the poll results allow. No connection may be closed
  * between client_tcp_prepare_poll() and this call. */
-void client_tcp_handle_events(
-    struct tcp_server *server, const struct pollfd *pfd);
+void client_tcp_handle_events(struct tcp_server *server,
+    const struct pollfd *pfd);
 /*
  * Copies the next buffered request into slot (see slot.h). Returns false when
  * every connection is empty or has reached its request limit for this loop
@@ -64,39 +64,39 @@ void client_tcp_tick(struct tcp_server *server, bool is_draining);
 
 /* Records that a request's connection has sent a valid MAC of this key.
  * Authenticated connections are the last to be evicted. */
-void client_tcp_set_authenticated(
-    const struct request_origin *to, const struct conf_client *key);
+void client_tcp_set_authenticated(const struct request_origin *to,
+    const struct conf_client *key);
 /*
  * Flushes a request's connection, and returns the maximum length in octets of a
  * proxied response. That leaves buffer space for the other requests in flight.
  * Returns 0 if the connection is closed.
  */
-size_t client_tcp_response_limit(
-    struct tcp_server *server, const struct request_origin *to);
+size_t client_tcp_response_limit(struct tcp_server *server,
+    const struct request_origin *to);
 /*
  * Queues a copy of a response, with its length prefix (RFC 1035 4.2.2), for
  * client_tcp_flush() or client_tcp_tick(). Drops the response if the request's
  * connection is closed, or its buffer is full.
  */
-void client_tcp_respond(
-    const struct request_origin *to, const uint8_t *wire, size_t len);
+void client_tcp_respond(const struct request_origin *to, const uint8_t *wire,
+    size_t len);
 /* Sends the queued responses of a request's connection, without blocking. A
  * write error closes the connection. */
-void client_tcp_flush(
-    struct tcp_server *server, const struct request_origin *to);
+void client_tcp_flush(struct tcp_server *server,
+    const struct request_origin *to);
 /*
  * Removes a request's connection from the server and returns its descriptor,
  * which the caller must close. Returns -1 if the connection is closed or owes
  * the client other responses.
  */
-int client_tcp_detach(
-    struct tcp_server *server, const struct request_origin *to);
+int client_tcp_detach(struct tcp_server *server,
+    const struct request_origin *to);
 /* Ends a request from client_tcp_next(), so that its connection can start
  * another. Call once per request, with or without a response. */
-void client_tcp_request_done(
-    struct tcp_server *server, const struct request_origin *to);
+void client_tcp_request_done(struct tcp_server *server,
+    const struct request_origin *to);
 /* Closes a request's connection, because no response can be built. */
-void client_tcp_reject(
-    struct tcp_server *server, const struct request_origin *to);
+void client_tcp_reject(struct tcp_server *server,
+    const struct request_origin *to);
 
 #endif

@@ -42,8 +42,8 @@ frontend_init(struct frontend *frontend, const struct conf *conf,
 	struct replay_entry *entries;
 
 	frontend->conf = conf;
-	arc4random_buf(
-	    frontend->rate_limit.secret, sizeof(frontend->rate_limit.secret));
+	arc4random_buf(frontend->rate_limit.secret,
+	    sizeof(frontend->rate_limit.secret));
 	frontend->tcp =
 	    client_tcp_new(conf, &frontend->stats, &frontend->now_us);
 	/* Untouched pages use no memory, and this table fills slowly. */

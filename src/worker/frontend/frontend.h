@@ -44,8 +44,8 @@ bool frontend_init(struct frontend *frontend, const struct conf *conf,
 /* Closes the client connections and frees what frontend_init() allocated. */
 void frontend_free(struct frontend *frontend);
 /* Sets the monotonic and the wall-clock time of this loop iteration. */
-void frontend_set_time(
-    struct frontend *frontend, uint64_t now_us, uint64_t now_s);
+void frontend_set_time(struct frontend *frontend, uint64_t now_us,
+    uint64_t now_s);
 
 /* Receives a datagram from the listener fd into the spare slot (slot.h),
  * without blocking. Returns false if none is queued, or on a socket error. */

@@ -34,8 +34,8 @@ open_listener(struct listener *listener, const struct addr *addr, bool is_tcp)
 			sock_close(fd);
 		return false;
 	}
-	log_notice(
-	    "listening on %s %s", proto, addr_text(&listener->addr, text));
+	log_notice("listening on %s %s", proto,
+	    addr_text(&listener->addr, text));
 	if (sock_is_nonlocal(addr))
 		log_warn("listen_%s %s: address not assigned to this host",
 		    proto, text);
@@ -44,8 +44,8 @@ open_listener(struct listener *listener, const struct addr *addr, bool is_tcp)
 
 /* Returns a listener of set, or NULL if it is not found or set is NULL. */
 static const struct listener *
-find_listener(
-    const struct listen_set *set, const struct addr *wanted, bool is_tcp)
+find_listener(const struct listen_set *set, const struct addr *wanted,
+    bool is_tcp)
 {
 	size_t i;
 

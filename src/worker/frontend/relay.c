@@ -27,8 +27,8 @@ relay_open(struct relay_fds *fds, size_t workers)
 {
 	for (fds->count = 0; fds->count < workers; fds->count++) {
 		if (sock_packet_pair(fds->fds[fds->count]) == -1) {
-			log_error(
-			    "cannot connect the workers: %s", strerror(errno));
+			log_error("cannot connect the workers: %s",
+			    strerror(errno));
 			relay_close(fds);
 			return false;
 		}
@@ -93,8 +93,8 @@ flush(struct relay *relay, size_t to)
 
 /* Returns whether a message of len bytes fits into the batch for a worker. */
 static bool
-has_space(
-    const struct relay_peer *peer, const struct relay_msg *msg, size_t len)
+has_space(const struct relay_peer *peer, const struct relay_msg *msg,
+    size_t len)
 {
 	size_t used = peer->out.end;
 
@@ -191,16 +191,16 @@ relay_next(struct relay *relay, struct relay_msg *msg, const uint8_t **wire)
 
 /* Responds to the client of a relayed update and frees its slot. */
 static void
-finish_relayed(
-    struct relay *relay, struct slot *slot, enum rcode rcode, bool is_coalesced)
+finish_relayed(struct relay *relay, struct slot *slot, enum rcode rcode,
+    bool is_coalesced)
 {
 	respond_to_update(relay->frontend, slot, rcode, is_coalesced);
 	slot_set_state(&relay->frontend->slots, slot, SLOT_UNUSED);
 }
 
 void
-relay_forward_update(
-    struct relay *relay, struct slot *slot, size_t shard, uint64_t deadline_us)
+relay_forward_update(struct relay *relay, struct slot *slot, size_t shard,
+    uint64_t deadline_us)
 {
 	struct frontend *frontend = relay->frontend;
 	struct relay_msg msg = {.kind = RELAY_UPDATE,
@@ -246,8 +246,8 @@ queue_result(struct relay *relay, const struct relay_origin *origin,
 
 /* Submits an update that another worker has authenticated and relayed. */
 static void
-accept_relayed(
-    struct relay *relay, const struct relay_msg *msg, const uint8_t *wire)
+accept_relayed(struct relay *relay, const struct relay_msg *msg,
+    const uint8_t *wire)
 {
 	struct frontend *frontend = relay->frontend;
 	struct slot *slot = frontend->slots.spare;
@@ -258,8 +258,8 @@ accept_relayed(
 
 	if (msg->key >= frontend->conf->nclients) {
 		frontend->stats.worker.count[STAT_RELAY_FAILED]++;
-		(void)queue_result(
-		    relay, &origin, RCODE_SERVFAIL, false, SILENCE_FAULT_OTHER);
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false,
+		    SILENCE_FAULT_OTHER);
 		return;
 	}
 	slot->origin = (struct request_origin){
@@ -275,8 +275,8 @@ accept_relayed(
 
 		worker_stats_count_accepted(&frontend->stats, slot);
 		worker_stats_count_problem(&frontend->stats, slot, &problem);
-		(void)queue_result(
-		    relay, &origin, RCODE_SERVFAIL, false, SILENCE_FAULT_OTHER);
+		(void)queue_result(relay, &origin, RCODE_SERVFAIL, false,
+		    SILENCE_FAULT_OTHER);
 		return;
 	}
 	slot->req.id = ++frontend->last_id;
@@ -311,8 +311,8 @@ relay_process(struct relay *relay, bool is_readable)
 			    slot->req.id == msg.id &&
 			    slot->state == SLOT_RELAYED) {
 				slot->fault = msg.fault;
-				finish_relayed(
-				    relay, slot, msg.rcode, msg.is_coalesced);
+				finish_relayed(relay, slot, msg.rcode,
+				    msg.is_coalesced);
 			}
 		}
 	}

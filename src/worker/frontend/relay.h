@@ -122,16 +122,16 @@ bool relay_receive(struct relay *relay);
  * points to the payload until the next relay_receive(). Returns false at the
  * end of the batch, or on an invalid header.
  */
-bool relay_next(
-    struct relay *relay, struct relay_msg *msg, const uint8_t **wire);
+bool relay_next(struct relay *relay, struct relay_msg *msg,
+    const uint8_t **wire);
 
 /*
  * Relays an accepted update, with its client's deadline (mono_us), to the
  * worker with the index shard. If the update cannot be queued, counts
  * STAT_RELAY_FAILED, fails it with SERVFAIL, and releases slot.
  */
-void relay_forward_update(
-    struct relay *relay, struct slot *slot, size_t shard, uint64_t deadline_us);
+void relay_forward_update(struct relay *relay, struct slot *slot, size_t shard,
+    uint64_t deadline_us);
 /* Handles incoming updates and results if is_readable, then fails the relayed
  * updates that have timed out. */
 void relay_process(struct relay *relay, bool is_readable);

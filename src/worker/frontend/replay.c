@@ -85,8 +85,8 @@ full_tag(const struct replay *replay, _Atomic uint64_t *word)
 
 /* Returns whether the update is in its set, at an index other than skip. */
 static bool
-has_update(
-    const struct replay *replay, uint64_t new_word, uint64_t tag, size_t skip)
+has_update(const struct replay *replay, uint64_t new_word, uint64_t tag,
+    size_t skip)
 {
 	_Atomic uint64_t *set = replay->shared->words + set_of(replay, tag);
 	size_t i;
@@ -159,16 +159,16 @@ insert_word(struct replay *replay, uint64_t new_word, uint64_t tag,
 			/* Keep an equal word: its tag may not be stored yet. */
 			if (words[victim] == new_word ||
 			    (words[i] != new_word &&
-				is_better_victim(
-				    words, new_word, now_s, i, victim)))
+				is_better_victim(words, new_word, now_s, i,
+				    victim)))
 				victim = i;
 		}
 		/* Raise the watermark before the word disappears. */
 		raise_watermark(replay, words[victim], now_s);
 	}
 	*index = victim;
-	if (!atomic_compare_exchange_strong(
-		&set[victim], &words[victim], new_word))
+	if (!atomic_compare_exchange_strong(&set[victim], &words[victim],
+		new_word))
 		return false;
 	atomic_store(full_tag(replay, &set[victim]), tag);
 	return true;
@@ -265,8 +265,8 @@ replay_store_response(struct replay *replay, const struct request *req,
 }
 
 void
-replay_store_no_response(
-    struct replay *replay, const struct request *req, uint64_t now_s)
+replay_store_no_response(struct replay *replay, const struct request *req,
+    uint64_t now_s)
 {
 	struct replay_entry *entry = find_local(replay, tag_of(replay, req));
 

@@ -107,7 +107,7 @@ void replay_store_response(struct replay *replay, const struct request *req,
     enum rcode rcode, uint64_t now_s);
 /* Records that a REPLAY_NEW update has failed silently, and may be resent for
  * REPLAY_RETRY_S. Does nothing if the update's entry has been evicted. */
-void replay_store_no_response(
-    struct replay *replay, const struct request *req, uint64_t now_s);
+void replay_store_no_response(struct replay *replay, const struct request *req,
+    uint64_t now_s);
 
 #endif

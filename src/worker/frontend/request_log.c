@@ -19,8 +19,8 @@ add_name(struct sbuf *line, const char *label, const struct name *name)
 {
 	char text[NAME_TEXT_MAX];
 
-	sbuf_addf(
-	    line, " %s=%.*s", label, LOGGED_NAME_MAX, name_text(name, text));
+	sbuf_addf(line, " %s=%.*s", label, LOGGED_NAME_MAX,
+	    name_text(name, text));
 }
 
 /* Adds who has sent a request, and the details that explain this cause. */
@@ -119,14 +119,14 @@ outcome_text(const struct fanout *fanout, size_t target)
 	if (outcome->class == OUTCOME_PENDING)
 		return "abandoned";
 	if (outcome->class == OUTCOME_FAILED)
-		return counters_target_name(
-		    (enum target_counter)outcome->cause);
+		return counters_target_name((enum target_counter)
+						outcome->cause);
 	return rcode_text(outcome->rcode);
 }
 
 static void
-format_update(
-    struct sbuf *line, const struct frontend *frontend, const struct slot *slot)
+format_update(struct sbuf *line, const struct frontend *frontend,
+    const struct slot *slot)
 {
 	const struct request *req = &slot->req;
 	const struct fanout *fanout = &slot->update.fanout;
@@ -194,8 +194,8 @@ is_left_to_sync(const struct update *update, enum counter anomaly)
 	/* Warn of a refusal, but not of a guard that a pass may have broken. */
 	if (anomaly == STAT_RCODE_MISMATCH)
 		return update->rcode == RCODE_NOERROR &&
-		       targets_is_empty(
-			   fanout_in_class(&update->fanout, OUTCOME_REFUSED));
+		       targets_is_empty(fanout_in_class(&update->fanout,
+			   OUTCOME_REFUSED));
 	return anomaly == STAT_PARTIALLY_APPLIED;
 }
 

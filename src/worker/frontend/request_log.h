@@ -33,8 +33,8 @@ void request_log_update(struct frontend *frontend, const struct slot *slot);
  * STAT_NO_CAUSE, or why the update must not be forwarded: STAT_AUDIT_BACKLOG,
  * or STAT_AUDIT_TOO_LARGE if the lines can never fit.
  */
-enum counter request_log_reserve_audit(
-    struct frontend *frontend, struct slot *slot);
+enum counter request_log_reserve_audit(struct frontend *frontend,
+    struct slot *slot);
 /*
  * Logs each record of a decided update's update section, with the results that
  * the targets have returned so far (ddns-mux(8), "Audit log"). Uses and

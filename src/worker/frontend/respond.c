@@ -39,15 +39,15 @@ respond_finish(struct frontend *frontend, const struct slot *slot,
 		else
 			frontend_send_udp(frontend, &slot->origin, wire, len);
 	}
-	worker_stats_request_done(
-	    &frontend->stats, slot, cause, len > 0 ? response : NULL);
+	worker_stats_request_done(&frontend->stats, slot, cause,
+	    len > 0 ? response : NULL);
 	if (req->is_tcp)
 		client_tcp_request_done(frontend->tcp, &slot->origin);
 }
 
 void
-respond_drop(
-    struct frontend *frontend, const struct slot *slot, enum counter cause)
+respond_drop(struct frontend *frontend, const struct slot *slot,
+    enum counter cause)
 {
 	respond_finish(frontend, slot, cause, NULL, 0);
 }
@@ -55,8 +55,8 @@ respond_drop(
 /* Tracks whether the zone of a UDP update is failing. A failed prerequisite
  * shows nothing, since even a server that cannot write reports it. */
 static void
-note_result(
-    struct frontend *frontend, const struct slot *slot, enum rcode rcode)
+note_result(struct frontend *frontend, const struct slot *slot,
+    enum rcode rcode)
 {
 	const struct conf *conf = frontend->conf;
 	const struct request *req = &slot->req;
@@ -84,8 +84,8 @@ note_result(
 }
 
 void
-respond_fail(
-    struct frontend *frontend, const struct slot *slot, enum counter cause)
+respond_fail(struct frontend *frontend, const struct slot *slot,
+    enum counter cause)
 {
 	struct response response = {.rcode = RCODE_SERVFAIL,
 	    .sign =
@@ -113,13 +113,13 @@ respond_to_update(struct frontend *frontend, struct slot *slot,
 	if (rcode == RCODE_SERVFAIL &&
 	    fanout_is_failure_silent(frontend->conf, &slot->req)) {
 		respond_drop(frontend, slot, STAT_NO_CAUSE);
-		replay_store_no_response(
-		    &frontend->replay, &slot->req, frontend->now_s);
+		replay_store_no_response(&frontend->replay, &slot->req,
+		    frontend->now_s);
 	} else {
 		respond_finish(frontend, slot,
 		    is_coalesced ? STAT_RETRANSMISSION : STAT_NO_CAUSE,
 		    &response, frontend->now_s);
-		replay_store_response(
-		    &frontend->replay, &slot->req, rcode, frontend->now_s);
+		replay_store_response(&frontend->replay, &slot->req, rcode,
+		    frontend->now_s);
 	}
 }

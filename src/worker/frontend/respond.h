@@ -19,15 +19,15 @@ void respond_finish(struct frontend *frontend, const struct slot *slot,
     enum counter cause, const struct response *response, uint64_t signed_s);
 /* Completes a request without a response. cause is the reason to count, or
  * STAT_NO_CAUSE for an accepted update. */
-void respond_drop(
-    struct frontend *frontend, const struct slot *slot, enum counter cause);
+void respond_drop(struct frontend *frontend, const struct slot *slot,
+    enum counter cause);
 /*
  * Fails a request that has passed verify_message(), and counts cause. A TCP
  * client gets SERVFAIL. A UDP client gets no response and will retry, unless
  * its zone's targets stay disabled while other zones work (silence.h).
  */
-void respond_fail(
-    struct frontend *frontend, const struct slot *slot, enum counter cause);
+void respond_fail(struct frontend *frontend, const struct slot *slot,
+    enum counter cause);
 /*
  * Responds to an accepted update with rcode, unless the setting "unconfirmed"
  * (ddns-mux.conf(5)) suppresses that, and stores the result in the replay

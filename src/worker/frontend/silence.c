@@ -86,8 +86,8 @@ silence_note_report(struct silence *silence,
 }
 
 bool
-silence_has_ended(
-    struct silence *silence, const struct name *zone, uint64_t now_us)
+silence_has_ended(struct silence *silence, const struct name *zone,
+    uint64_t now_us)
 {
 	const struct silence_zone *failing =
 	    find_zone(silence, name_checksum(zone));

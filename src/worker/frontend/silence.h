@@ -84,7 +84,7 @@ void silence_note_success(struct silence *silence,
 void silence_note_report(struct silence *silence,
     const struct silence_report *report, uint64_t now_us);
 /* Returns whether a new update of a zone is to get SERVFAIL if it fails. */
-bool silence_has_ended(
-    struct silence *silence, const struct name *zone, uint64_t now_us);
+bool silence_has_ended(struct silence *silence, const struct name *zone,
+    uint64_t now_us);
 
 #endif

@@ -81,8 +81,8 @@ slot_free(struct slots *slots)
 }
 
 bool
-slot_is_available(
-    const struct slots *slots, const struct conf *conf, uint32_t key)
+slot_is_available(const struct slots *slots, const struct conf *conf,
+    uint32_t key)
 {
 	size_t unused = conf->max_inflight_updates - slot_count_inflight(slots);
 
@@ -101,8 +101,8 @@ slot_is_available_for_query(const struct slots *slots, const struct conf *conf,
 		return unused > SLOT_QUERIES_MAX / 2;
 	if (conf->nclients == 1)
 		return unused > 0;
-	return share_allows(
-	    slots->queries_by_key[req->client - conf->clients], 1, unused);
+	return share_allows(slots->queries_by_key[req->client - conf->clients],
+	    1, unused);
 }
 
 void

@@ -112,8 +112,8 @@ void slot_free(struct slots *slots);
 
 /* Returns whether another update signed with this key can be accepted. If there
  * are several keys, each has a share of the update slots (lib/base/share.h). */
-bool slot_is_available(
-    const struct slots *slots, const struct conf *conf, uint32_t key);
+bool slot_is_available(const struct slots *slots, const struct conf *conf,
+    uint32_t key);
 /*
  * Returns whether a slot is available for a query that has passed
  * verify_message(). Half of the query slots are reserved for signed queries. If

@@ -99,8 +99,8 @@ check_tsig(const struct verifier *verifier, const struct addr *from,
 	}
 	policy.hmac = verify_hmac(verifier, client);
 	policy.mac_min = client->tsig.mac_min;
-	return tsig_results[tsig_verify(
-	    req->data, req->msg.tsig_start, &req->tsig, &policy)];
+	return tsig_results[tsig_verify(req->data, req->msg.tsig_start,
+	    &req->tsig, &policy)];
 }
 
 /* Checks the zone (RFC 2136 3.1), the prerequisite and update sections (3.2,

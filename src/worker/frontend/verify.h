@@ -38,7 +38,7 @@ enum action verify_message(const struct verifier *verifier,
 bool verify_relayed(const struct conf *conf, struct request *req);
 
 /* Returns the HMAC context of a client's key, or NULL if client is NULL. */
-struct hmac *verify_hmac(
-    const struct verifier *verifier, const struct conf_client *client);
+struct hmac *verify_hmac(const struct verifier *verifier,
+    const struct conf_client *client);
 
 #endif

@@ -12,8 +12,8 @@
 #define SKEW_MAX_MS (TSIG_FUDGE_S * 1000)
 
 bool
-publish_unmarked(
-    const struct publish *publish, target_set targets, bool was_marked)
+publish_unmarked(const struct publish *publish, target_set targets,
+    bool was_marked)
 {
 	char zone[NAME_TEXT_MAX];
 	size_t t;
@@ -109,8 +109,8 @@ add_command(const struct publish *publish, size_t source,
 {
 	const char *name = publish->conf->targets[source].name;
 
-	sbuf_addf(
-	    text, "; to keep the records of %s, run \"ddns-muxctl sync ", name);
+	sbuf_addf(text, "; to keep the records of %s, run \"ddns-muxctl sync ",
+	    name);
 	add_argument(text, publish->diff->zone);
 	sbuf_addf(text, " --from %s", name);
 	if (owner != NULL) {
@@ -151,8 +151,8 @@ add_subject(struct sbuf *text, uint32_t count, const char *only)
 	if (only != NULL)
 		sbuf_addf(text, "%.140s is", only);
 	else
-		sbuf_addf(
-		    text, "%u %s", count, count == 1 ? "name is" : "names are");
+		sbuf_addf(text, "%u %s", count,
+		    count == 1 ? "name is" : "names are");
 }
 
 /* Says how targets a and b differ. Returns the number of names. */
@@ -200,8 +200,8 @@ describe_conflict(const struct publish *publish, size_t t, struct sbuf *text)
 	name_text(&owner, name);
 	/* A damaged stamp is a conflict without another side. */
 	if (finding->is_malformed) {
-		sbuf_addf(
-		    text, "%.140s has a malformed bookkeeping record", name);
+		sbuf_addf(text, "%.140s has a malformed bookkeeping record",
+		    name);
 		add_commands(publish, targets_only(t), &owner, text);
 		return;
 	}
@@ -324,8 +324,8 @@ publish_failure(const struct publish *publish, size_t target, const char *error)
 	    targets_contain(publish->plan->read, target) &&
 	    publish->plan->edits->right != RIGHT_HELD)
 		sbuf_add(&reason, ". Until then, edits by hand are not copied");
-	set_reason(
-	    publish, target, LEVEL_WARNING, "not in sync: ", reason.text);
+	set_reason(publish, target, LEVEL_WARNING,
+	    "not in sync: ", reason.text);
 	set_state(publish, target, SYNC_FAILED);
 }
 
@@ -347,14 +347,14 @@ publish_abandoned(const struct publish *publish, size_t target)
 }
 
 void
-publish_state(
-    const struct publish *publish, size_t target, enum sync_state state)
+publish_state(const struct publish *publish, size_t target,
+    enum sync_state state)
 {
 	struct sync_status *status = &publish->status[target];
 	char buf[SYNC_REASON_SIZE], zone[NAME_TEXT_MAX];
 	/* An old copy needs a reason even if "disable" has made it writable. */
-	bool is_below_floor = !marker_covers(
-	    &publish->diff->markers[target], publish->plan->known.purged);
+	bool is_below_floor = !marker_covers(&publish->diff->markers[target],
+	    publish->plan->known.purged);
 	const char *prefix = "";
 	bool is_repeated = false;
 	struct sbuf reason;
@@ -369,8 +369,8 @@ publish_state(
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
 		/* Keep the whole text while the other side is down. */
 		is_repeated = true;
-		sbuf_addf(
-		    &reason, "%.*s", SYNC_REASON_SIZE - 1, status->reason);
+		sbuf_addf(&reason, "%.*s", SYNC_REASON_SIZE - 1,
+		    status->reason);
 	} else if (state == SYNC_CONFLICT) {
 		/* The other side is down, and the earlier text was replaced. */
 		prefix = "conflict: ";

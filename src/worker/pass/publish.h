@@ -23,15 +23,15 @@ struct publish {
  * seen a final marker in the zone. Returns false, without a message, if it is
  * not yet known whether the zone had a marker.
  */
-bool publish_unmarked(
-    const struct publish *publish, target_set targets, bool was_marked);
+bool publish_unmarked(const struct publish *publish, target_set targets,
+    bool was_marked);
 /* Sets a target to SYNC_BEHIND before the pass ends, unless it is SYNC_FAILED.
  * Logs nothing. */
 void publish_behind(const struct publish *publish, size_t target);
 /* Sets a target to SYNC_FAILED with error as its reason, and logs a warning if
  * the reason has changed. */
-void publish_failure(
-    const struct publish *publish, size_t target, const char *error);
+void publish_failure(const struct publish *publish, size_t target,
+    const char *error);
 /*
  * Gives an abandoned transfer as the reason why a target is unverified. Does
  * nothing if the target is in another state, or has had conflicts in its last
@@ -43,7 +43,7 @@ void publish_abandoned(const struct publish *publish, size_t target);
  * Logs a changed reason, and a return to "in sync". state must not be
  * SYNC_FAILED.
  */
-void publish_state(
-    const struct publish *publish, size_t target, enum sync_state state);
+void publish_state(const struct publish *publish, size_t target,
+    enum sync_state state);
 
 #endif

@@ -90,8 +90,8 @@ struct schedule_result {
 
 /* Notes a target's serial. Returns false if it is lower than the last one
  * (RFC 1982): the target may have been restored, and is no longer in sync. */
-bool schedule_note_serial(
-    struct schedule *schedule, size_t target, uint32_t serial);
+bool schedule_note_serial(struct schedule *schedule, size_t target,
+    uint32_t serial);
 /* Returns when the next pass is due, which may be in the past, and why. */
 struct schedule_next schedule_next(const struct schedule *schedule,
     const struct schedule_triggers *triggers, uint64_t now_us);

@@ -341,8 +341,8 @@ run_pass(struct sync_zone *zone)
 	 */
 	zone->cached->compared_us = 0;
 	zone->cached->digest = FLOOR_CACHE_NO_DIGEST;
-	schedule_begin_pass(
-	    &zone->schedule, &triggers, next.reason, pass.start_us);
+	schedule_begin_pass(&zone->schedule, &triggers, next.reason,
+	    pass.start_us);
 	pass_run(&pass);
 	store_results(zone, &pass);
 	schedule_end_pass(&zone->schedule, &pass.result, mono_us());
@@ -565,8 +565,8 @@ sync_free(struct sync *sync)
 }
 
 void
-sync_set_targets(
-    struct sync *sync, target_set enabled, target_set usable, target_set closed)
+sync_set_targets(struct sync *sync, target_set enabled, target_set usable,
+    target_set closed)
 {
 	target_set previous, lost, reconnected, was_enabled;
 	size_t i;
@@ -793,8 +793,8 @@ sync_hint_applied(struct sync_zone *zone, size_t target)
 	 * Test: test_pass_resets_the_missed_updates.
 	 */
 	if (missed > 0)
-		(void)atomic_compare_exchange_strong(
-		    &status->missed_updates, &missed, missed - 1);
+		(void)atomic_compare_exchange_strong(&status->missed_updates,
+		    &missed, missed - 1);
 	/* After the last hint, start the pass that has waited for it. */
 	if (--status->hints == 0 && status->missed_us >= status->pass_us)
 		wakeup_signal(&zone->sync->wakeup);
@@ -848,8 +848,8 @@ sync_superseded_us(const struct sync_zone *zone, size_t target)
 }
 
 bool
-sync_is_serial_lower(
-    const struct sync_zone *zone, size_t target, uint32_t serial)
+sync_is_serial_lower(const struct sync_zone *zone, size_t target,
+    uint32_t serial)
 {
 	const struct sync_status *status = &zone->status[target];
 

@@ -64,8 +64,8 @@ size_t sync_count_zones(const struct sync *sync, size_t target);
  * first again after the last. Returns NULL if there is none. The caller sets
  * *cursor to 0 before the first call.
  */
-struct sync_zone *sync_next_zone(
-    struct sync *sync, size_t target, size_t *cursor);
+struct sync_zone *sync_next_zone(struct sync *sync, size_t target,
+    size_t *cursor);
 /* Returns a zone's name, an element of conf->sync_zones. */
 const struct name *sync_zone_name(const struct sync_zone *zone);
 /*
@@ -122,7 +122,7 @@ uint64_t sync_reconnected_us(const struct sync *sync, size_t target);
 uint64_t sync_superseded_us(const struct sync_zone *zone, size_t target);
 /* Returns whether a serial is below (RFC 1982 3.2) the highest that the target
  * has had in the zone. Returns false if no serial is known. */
-bool sync_is_serial_lower(
-    const struct sync_zone *zone, size_t target, uint32_t serial);
+bool sync_is_serial_lower(const struct sync_zone *zone, size_t target,
+    uint32_t serial);
 
 #endif

@@ -26,8 +26,8 @@ query_proxy_submit(struct query_proxy *proxy, struct slot *slot)
 	struct frontend *frontend = proxy->frontend;
 	uint32_t key = 0;
 
-	if (!slot_is_available_for_query(
-		&frontend->slots, frontend->conf, &slot->req)) {
+	if (!slot_is_available_for_query(&frontend->slots, frontend->conf,
+		&slot->req)) {
 		respond_fail(frontend, slot, STAT_QUERY_LIMIT);
 		return;
 	}
@@ -55,8 +55,8 @@ best_targets(const struct query_proxy *proxy, target_set targets,
 
 	if (targets_overlap(targets, proxy->usable))
 		targets &= proxy->usable;
-	targets = sync_status_best(
-	    proxy->sync_status, proxy->frontend->conf, name, targets);
+	targets = sync_status_best(proxy->sync_status, proxy->frontend->conf,
+	    name, targets);
 	TARGETS_FOREACH (t, targets) {
 		if (proxy->frontend->now_us >= proxy->backoff_until_us[t])
 			targets_add(&responsive, t);
@@ -74,8 +74,8 @@ start_transfer(struct query_proxy *proxy, struct slot *slot)
 	    .fd = -1,
 	    .targets = targets_without(slot->req.targets, proxy->disabled)};
 
-	if (xfr_proxy_has_capacity(
-		proxy->xfr_proxy, slot->req.client, job.targets))
+	if (xfr_proxy_has_capacity(proxy->xfr_proxy, slot->req.client,
+		job.targets))
 		job.fd = client_tcp_detach(frontend->tcp, &slot->origin);
 	if (job.fd == -1)
 		return false;
@@ -181,8 +181,8 @@ finish_query(struct query_proxy *proxy, struct slot *slot)
 				    : STAT_QUERY_FAILED;
 		if (len > 0 || slot->query.is_refused)
 			response.rcode = RCODE_REFUSED;
-		respond_finish(
-		    frontend, slot, cause, &response, frontend->now_s);
+		respond_finish(frontend, slot, cause, &response,
+		    frontend->now_s);
 		slot_set_state(&frontend->slots, slot, SLOT_UNUSED);
 		return;
 	}
@@ -208,8 +208,8 @@ finish_query(struct query_proxy *proxy, struct slot *slot)
 	} else {
 		frontend_send_udp(frontend, &slot->origin, slot->data, len);
 	}
-	worker_stats_request_done(
-	    &frontend->stats, slot, STAT_QUERIES, len != 0 ? &response : NULL);
+	worker_stats_request_done(&frontend->stats, slot, STAT_QUERIES,
+	    len != 0 ? &response : NULL);
 	if (req->is_tcp)
 		client_tcp_request_done(frontend->tcp, &slot->origin);
 	slot_set_state(&frontend->slots, slot, SLOT_UNUSED);

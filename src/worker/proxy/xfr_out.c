@@ -35,8 +35,8 @@ begin_message(struct xfr_out *transfer)
 }
 
 void
-xfr_out_init(
-    struct xfr_out *transfer, const struct request *query, struct hmac *hmac)
+xfr_out_init(struct xfr_out *transfer, const struct request *query,
+    struct hmac *hmac)
 {
 	transfer->query = query;
 	transfer->hmac = hmac;
@@ -54,8 +54,8 @@ xfr_out_add(struct xfr_out *transfer, const struct rr *rr)
 		begin_message(transfer);
 	start = transfer->w.pos;
 	if (name_is_subdomain(&rr->owner, zone)) {
-		wr_bytes(
-		    &transfer->w, rr->owner.data, rr->owner.len - zone->len);
+		wr_bytes(&transfer->w, rr->owner.data,
+		    rr->owner.len - zone->len);
 		wr_u16(&transfer->w, ZONE_POINTER);
 	} else {
 		name_write(&transfer->w, &rr->owner);
@@ -71,8 +71,8 @@ xfr_out_add(struct xfr_out *transfer, const struct rr *rr)
 		transfer->w.failed = false;
 		return false;
 	}
-	wr_patch_u16(
-	    &transfer->w, rdata - 2, (unsigned)(transfer->w.pos - rdata));
+	wr_patch_u16(&transfer->w, rdata - 2,
+	    (unsigned)(transfer->w.pos - rdata));
 	transfer->nrecords++;
 	return true;
 }

@@ -27,8 +27,8 @@ struct xfr_out {
  * 4). hmac is the context of the client's key. query and hmac must outlive the
  * transfer.
  */
-void xfr_out_init(
-    struct xfr_out *transfer, const struct request *query, struct hmac *hmac);
+void xfr_out_init(struct xfr_out *transfer, const struct request *query,
+    struct hmac *hmac);
 /*
  * Appends a record to the answer section of the current message (RFC 5936 2.2).
  * Returns false, and appends nothing, if the record does not fit. The caller

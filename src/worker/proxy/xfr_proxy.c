@@ -76,8 +76,8 @@ send_message(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 
 	if (len == 0 || !stream_put(&thread->out, wire, len))
 		return false;
-	while (
-	    (io = stream_flush(&thread->out, thread->job.fd)) == STREAM_AGAIN) {
+	while ((io = stream_flush(&thread->out, thread->job.fd)) ==
+	       STREAM_AGAIN) {
 		now_us = mono_us();
 		if (now_us >= until_us || !wait_for(thread, thread->job.fd,
 					      POLLOUT, until_us - now_us))
@@ -162,8 +162,8 @@ stream_zone(struct xfr_thread *thread, size_t target, struct hmac *hmac)
 		if (message != NULL) {
 			error = forward_records(thread, message, len);
 		} else if (mono_us() >= until_us ||
-			   !wait_for(
-			       thread, fd, POLLIN, until_us - mono_us())) {
+			   !wait_for(thread, fd, POLLIN,
+			       until_us - mono_us())) {
 			error = "read timeout";
 		} else {
 			io = stream_fill(&thread->in, fd);
@@ -368,8 +368,8 @@ find_idle(struct xfr_proxy *proxy)
 }
 
 bool
-xfr_proxy_has_capacity(
-    struct xfr_proxy *proxy, const struct conf_client *key, target_set targets)
+xfr_proxy_has_capacity(struct xfr_proxy *proxy, const struct conf_client *key,
+    target_set targets)
 {
 	const struct conf *conf = proxy->threads[0].conf;
 	size_t i, inflight_by_key = 0, inflight_by_targets = 0;

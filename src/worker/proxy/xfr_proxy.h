@@ -30,8 +30,8 @@ struct xfr_proxy_job {
 
 /* Creates a proxy; the arguments must outlive it. Returns NULL with errno on
  * failure. */
-struct xfr_proxy *xfr_proxy_new(
-    const struct conf *conf, struct addr_table *addrs);
+struct xfr_proxy *xfr_proxy_new(const struct conf *conf,
+    struct addr_table *addrs);
 /* Starts the threads. Returns false and sets errno on failure. */
 bool xfr_proxy_start(struct xfr_proxy *proxy);
 /* Aborts running transfers and joins the threads. */
@@ -45,8 +45,8 @@ void xfr_proxy_free(struct xfr_proxy *proxy);
  * threads. The same limit applies to a proper subset of the targets, so that a
  * stalled target cannot block the others.
  */
-bool xfr_proxy_has_capacity(
-    struct xfr_proxy *proxy, const struct conf_client *key, target_set targets);
+bool xfr_proxy_has_capacity(struct xfr_proxy *proxy,
+    const struct conf_client *key, target_set targets);
 /* Copies job to an idle thread, or closes job->fd if there is none. */
 void xfr_proxy_submit(struct xfr_proxy *proxy, const struct xfr_proxy_job *job);
 

@@ -43,8 +43,8 @@ fanout_send(struct fanout *fanout, target_set targets, uint64_t now_us)
 }
 
 void
-fanout_store(
-    struct fanout *fanout, size_t target, const struct outcome *outcome)
+fanout_store(struct fanout *fanout, size_t target,
+    const struct outcome *outcome)
 {
 	fanout->outcomes[target] = *outcome;
 	targets_remove(&fanout->awaited, target);
@@ -102,8 +102,8 @@ fanout_rcode(const struct fanout *fanout)
 	target_set willing = targets_without(fanout->sent, refused);
 
 	if (targets_count(confirmed) >= fanout->required)
-		return aggregate_rcode(
-		    fanout->kind, fanout->outcomes, confirmed);
+		return aggregate_rcode(fanout->kind, fanout->outcomes,
+		    confirmed);
 	/* Pass a refusal on if no retry can succeed. */
 	if (targets_count(willing) < fanout->required)
 		return aggregate_rcode(KIND_OTHER, fanout->outcomes, refused);

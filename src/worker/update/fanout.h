@@ -35,18 +35,18 @@ void fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
 /* Returns whether a failed update gets no response, rather than SERVFAIL; see
  * "unconfirmed" in ddns-mux.conf(5). */
-bool fanout_is_failure_silent(
-    const struct conf *conf, const struct request *req);
+bool fanout_is_failure_silent(const struct conf *conf,
+    const struct request *req);
 /* Sets fanout->required, given the zone's targets that are not disabled. */
 void fanout_require(struct fanout *fanout, target_set enabled);
 /* Notes that the update goes to these targets, and clears previous results. */
 void fanout_send(struct fanout *fanout, target_set targets, uint64_t now_us);
 /* Stores the result of a target to which the update was sent. */
-void fanout_store(
-    struct fanout *fanout, size_t target, const struct outcome *outcome);
+void fanout_store(struct fanout *fanout, size_t target,
+    const struct outcome *outcome);
 /* Returns the targets whose result is of this class. */
-target_set fanout_in_class(
-    const struct fanout *fanout, enum outcome_class class);
+target_set fanout_in_class(const struct fanout *fanout,
+    enum outcome_class class);
 /* Returns the targets that applied the update or rejected its prerequisites. */
 target_set fanout_confirmed(const struct fanout *fanout);
 /*

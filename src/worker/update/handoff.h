@@ -52,11 +52,11 @@ void handoff_free(struct handoff *handoff);
 target_set handoff_add(struct handoff *handoff, struct sync_zone *zone,
     target_set targets, const struct txn *txn, size_t holder, uint64_t sent_us);
 /* Processes the result of one of the handoff's jobs. */
-void handoff_result(
-    struct handoff *handoff, size_t target, const struct target_result *result);
+void handoff_result(struct handoff *handoff, size_t target,
+    const struct target_result *result);
 /* Sends hints to the usable targets. Returns when (mono_us) to call it again if
  * no result arrives, or MONO_NEVER. */
-uint64_t handoff_run(
-    struct handoff *handoff, target_set usable, uint64_t now_us);
+uint64_t handoff_run(struct handoff *handoff, target_set usable,
+    uint64_t now_us);
 
 #endif

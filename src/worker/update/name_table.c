@@ -77,8 +77,8 @@ name_table_add(struct name_table *table, struct update *update)
 		size_t i;
 
 		rr_read(&reader, &rr);
-		entry = order_enqueue(
-		    &table->order, update, &rr.owner, &update->names);
+		entry = order_enqueue(&table->order, update, &rr.owner,
+		    &update->names);
 		if (entry == NULL)
 			return STAT_INFLIGHT_LIMIT;
 		if (update->zone == NULL)

@@ -30,8 +30,8 @@ subrequest_limit(const struct conf *conf)
 }
 
 bool
-subrequest_pool_init(
-    struct subrequest_pool *pool, const struct updater_setup *setup)
+subrequest_pool_init(struct subrequest_pool *pool,
+    const struct updater_setup *setup)
 {
 	size_t nrequests = subrequest_limit(setup->conf);
 	size_t i = nrequests * setup->conf->ntargets;
@@ -66,8 +66,8 @@ subrequest_pool_free(struct subrequest_pool *pool)
 
 /* Returns the counter of the records that the update's key has at a target. */
 static size_t *
-key_records(
-    const struct subrequest_pool *pool, const struct update *update, size_t t)
+key_records(const struct subrequest_pool *pool, const struct update *update,
+    size_t t)
 {
 	return &pool->records[update->key * pool->setup->conf->ntargets + t];
 }
@@ -88,8 +88,8 @@ count_records(const struct update *update, enum subrequest_kind kind)
 }
 
 bool
-subrequest_is_available(
-    const struct subrequest_pool *pool, const struct update *update, size_t t)
+subrequest_is_available(const struct subrequest_pool *pool,
+    const struct update *update, size_t t)
 {
 	/* Hold a key's flood back here, where other keys can pass it. */
 	return pool->free[t] != NULL &&
@@ -99,8 +99,8 @@ subrequest_is_available(
 
 /* Returns the buffer of a request for a synced zone. */
 static struct message *
-message_of(
-    const struct subrequest_pool *pool, const struct subrequest *subrequest)
+message_of(const struct subrequest_pool *pool,
+    const struct subrequest *subrequest)
 {
 	return &pool->messages[subrequest - pool->requests];
 }
@@ -168,12 +168,12 @@ subrequest_submit_read(struct subrequest_pool *pool, struct update *update,
 	if (subrequest->kind != SUBREQUEST_DRY_RUN) {
 		txn_build_query(&update->txn, subrequest->name, message->buf,
 		    &message->parsed);
-		(void)submit_job(
-		    pool, update, t, &message->parsed, message->buf, now_us);
-	} else if (txn_build_dry_run(
-		       &update->txn, t, message->buf, &message->parsed)) {
-		(void)submit_job(
-		    pool, update, t, &message->parsed, NULL, now_us);
+		(void)submit_job(pool, update, t, &message->parsed,
+		    message->buf, now_us);
+	} else if (txn_build_dry_run(&update->txn, t, message->buf,
+		       &message->parsed)) {
+		(void)submit_job(pool, update, t, &message->parsed, NULL,
+		    now_us);
 	} else {
 		/* Supply the result of a dry run that is too large to send. */
 		update->cause = STAT_SYNC_TOO_LARGE;
@@ -194,8 +194,8 @@ subrequest_submit_write(struct subrequest_pool *pool, struct update *update,
 	if (update->zone != NULL) {
 		struct message *message = message_of(pool, subrequest);
 
-		if (!txn_build_update(
-			&update->txn, t, message->buf, &message->parsed)) {
+		if (!txn_build_update(&update->txn, t, message->buf,
+			&message->parsed)) {
 			target->progress = PROGRESS_DONE;
 			/*
 			 * Refuse an update that is too large with its guards,

@@ -48,14 +48,14 @@ size_t subrequest_limit(const struct conf *conf);
  * Allocates the jobs of each target in a zeroed pool; setup must outlive it.
  * Returns false if out of memory. Call subrequest_pool_free() in either case.
  */
-bool subrequest_pool_init(
-    struct subrequest_pool *pool, const struct updater_setup *setup);
+bool subrequest_pool_init(struct subrequest_pool *pool,
+    const struct updater_setup *setup);
 /* Frees what subrequest_pool_init() allocated. */
 void subrequest_pool_free(struct subrequest_pool *pool);
 
 /* Returns whether the update can submit a request to target t. */
-bool subrequest_is_available(
-    const struct subrequest_pool *pool, const struct update *update, size_t t);
+bool subrequest_is_available(const struct subrequest_pool *pool,
+    const struct update *update, size_t t);
 /*
  * Submits the next request of an update's read to target t, which requires
  * subrequest_is_available(). A dry run that is too large for a message gets the
@@ -73,8 +73,8 @@ void subrequest_submit_write(struct subrequest_pool *pool,
 
 /* Frees the subrequest of a job that has returned its result. Returns it; it
  * stays valid until the next submission. */
-const struct subrequest *subrequest_release(
-    struct subrequest_pool *pool, size_t t, struct job_id job_id);
+const struct subrequest *subrequest_release(struct subrequest_pool *pool,
+    size_t t, struct job_id job_id);
 /* Stores the result of a read's request, unless that read has ended. */
 void subrequest_store_read(const struct subrequest_pool *pool,
     const struct subrequest *subrequest, size_t t,

@@ -119,8 +119,8 @@ find_to_hint(const struct update *update)
 	if (targets_is_empty(find_written(update)))
 		return TARGETS_EMPTY;
 	/* A target that has rejected the write would also reject its hint. */
-	return targets_without(
-	    update->req->targets, update->applied | rejected);
+	return targets_without(update->req->targets,
+	    update->applied | rejected);
 }
 
 /* Requests a pass for the targets of a synced zone that may differ because of
@@ -182,8 +182,8 @@ find_lagging(const struct updater *updater, const struct txn *txn)
 
 /* Requests a pass for the targets that a read has not found to be holders. */
 static void
-report_read_misses(
-    const struct updater *updater, const struct update *update, target_set read)
+report_read_misses(const struct updater *updater, const struct update *update,
+    target_set read)
 {
 	target_set responded = read | update->txn.failed;
 	/* Excuse a target with hints; a failed or late one requests a pass. */
@@ -209,8 +209,8 @@ remember_versions(struct updater *updater, const struct update *update)
 		return;
 	/* An update that all targets have would only evict a useful entry. */
 	if (update->applied != update->req->targets)
-		stamp_cache_store(
-		    updater->setup.stamp_cache, &update->txn, mono_us());
+		stamp_cache_store(updater->setup.stamp_cache, &update->txn,
+		    mono_us());
 }
 
 /* Compares a finished read with the remembered versions, and sets
@@ -530,8 +530,8 @@ start_attempt(struct updater *updater, struct update *update)
 
 	fanout_require(&update->fanout, enabled);
 	/* Send nothing that is bound to fail, since there is no rollback. */
-	if (route_can_confirm(
-		updater->setup.conf, update->req->client, enabled, targets))
+	if (route_can_confirm(updater->setup.conf, update->req->client, enabled,
+		targets))
 		set_state(updater, update,
 		    update->zone != NULL ? UPDATE_READING : UPDATE_WRITING,
 		    targets);
@@ -567,11 +567,11 @@ submit_requests(struct updater *updater, struct update *update)
 		while (update->targets[t].progress == PROGRESS_TO_SEND &&
 		       subrequest_is_available(&updater->pool, update, t)) {
 			if (update->state == UPDATE_READING)
-				subrequest_submit_read(
-				    &updater->pool, update, t, updater->now_us);
+				subrequest_submit_read(&updater->pool, update,
+				    t, updater->now_us);
 			else
-				subrequest_submit_write(
-				    &updater->pool, update, t, updater->now_us);
+				subrequest_submit_write(&updater->pool, update,
+				    t, updater->now_us);
 		}
 	}
 }
@@ -593,8 +593,8 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 	}
 	update->targets[t].progress = PROGRESS_DONE;
 	if (targets_contain(update->txn.vetoing, t)) {
-		txn_end_veto(
-		    &update->txn, outcome, &update->fanout.outcomes[t]);
+		txn_end_veto(&update->txn, outcome,
+		    &update->fanout.outcomes[t]);
 		return;
 	}
 	fanout_store(&update->fanout, t, outcome);
@@ -613,8 +613,8 @@ handle_write_result(const struct subrequest *subrequest, size_t t,
 }
 
 void
-updater_result(
-    struct updater *updater, size_t target, const struct target_result *result)
+updater_result(struct updater *updater, size_t target,
+    const struct target_result *result)
 {
 	const struct subrequest *subrequest =
 	    subrequest_release(&updater->pool, target, result->job_id);
@@ -625,8 +625,8 @@ updater_result(
 	if (subrequest->kind == SUBREQUEST_WRITE)
 		handle_write_result(subrequest, target, &result->outcome);
 	else
-		subrequest_store_read(
-		    &updater->pool, subrequest, target, result);
+		subrequest_store_read(&updater->pool, subrequest, target,
+		    result);
 }
 
 /* Synced zones */
@@ -761,8 +761,8 @@ take_step(struct updater *updater, struct update *update, struct txn_step step)
 		break;
 	case TXN_WRITE:
 		if (txn_choose_version(&update->txn, wall_ms(), arc4random()))
-			set_state(
-			    updater, update, UPDATE_WRITING, step.recipients);
+			set_state(updater, update, UPDATE_WRITING,
+			    step.recipients);
 		else
 			reject(updater, update, STAT_SYNC_TYPE_LIMIT,
 			    RCODE_REFUSED);
@@ -819,11 +819,11 @@ end_read(struct updater *updater, struct update *update)
 	struct txn *txn = &update->txn;
 	struct txn_step step;
 
-	txn_find_holders(
-	    txn, read, update->req->targets & updater->enabled, &known);
+	txn_find_holders(txn, read, update->req->targets & updater->enabled,
+	    &known);
 	report_read_misses(updater, update, read);
-	update->slow |= targets_without(
-	    find_at(update, PROGRESS_SENT) | find_at(update, PROGRESS_TO_SEND),
+	update->slow |= targets_without(find_at(update, PROGRESS_SENT) |
+					    find_at(update, PROGRESS_TO_SEND),
 	    read | txn->failed);
 	update->applied |= txn->applied;
 	view.behind = sync_behind(update->zone);
@@ -870,12 +870,12 @@ state_due_us(const struct updater *updater, struct update *update)
 	case UPDATE_READING:
 		return read_due_us(updater, update);
 	case UPDATE_DELAYED:
-		return mono_min(
-		    update->delay_end_us, queue_limit_us(updater, update));
+		return mono_min(update->delay_end_us,
+		    queue_limit_us(updater, update));
 	case UPDATE_WRITING:
 		/* Wait for a veto, since it overrules the other results. */
-		if (targets_overlap(
-			update->txn.vetoing, find_unfinished(update)))
+		if (targets_overlap(update->txn.vetoing,
+			find_unfinished(update)))
 			return MONO_NEVER;
 		return fanout_due_us(&update->fanout);
 	case UPDATE_DECIDED:
@@ -895,8 +895,8 @@ end_state(struct updater *updater, struct update *update)
 		else if (update->state == UPDATE_QUEUED)
 			reject(updater, update, STAT_EXPIRED, RCODE_SERVFAIL);
 		else
-			reject(
-			    updater, update, STAT_SYNC_STALE, RCODE_SERVFAIL);
+			reject(updater, update, STAT_SYNC_STALE,
+			    RCODE_SERVFAIL);
 		break;
 	case UPDATE_COALESCED:
 		end_coalescing(updater, update);
@@ -960,8 +960,8 @@ cancel(struct updater *updater, struct update *update)
 		return;
 	update->is_cancelled = true;
 	TARGETS_FOREACH (t, update->writing)
-		target_cancel(
-		    updater->setup.targets[t], update->targets[t].write_job_id);
+		target_cancel(updater->setup.targets[t],
+		    update->targets[t].write_job_id);
 }
 
 /* Returns whether a decided update has waited long enough for its slower

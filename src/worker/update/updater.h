@@ -137,8 +137,8 @@ void updater_submit(struct updater *updater, struct update *update,
     const struct request *req, const struct addr *from, uint64_t deadline_us,
     void *arg);
 /* Processes the result of one of the updater's jobs. */
-void updater_result(
-    struct updater *updater, size_t target, const struct target_result *result);
+void updater_result(struct updater *updater, size_t target,
+    const struct target_result *result);
 /*
  * Advances all updates, given the targets that are enabled and those of them
  * that are up. Returns when (mono_us) to call it again if no result arrives, or

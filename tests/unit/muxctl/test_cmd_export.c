@@ -30,8 +30,8 @@ build_site(struct conf *conf)
 	size_t i;
 
 	conf_build(conf, TARGETS, &client, 1);
-	assert_true(addr_parse(
-	    "0.0.0.0:5320", 0, &conf->listen_udp[conf->nlisten_udp++]));
+	assert_true(addr_parse("0.0.0.0:5320", 0,
+	    &conf->listen_udp[conf->nlisten_udp++]));
 	build_name("example.org", &zones[FORWARD]);
 	build_name("2.0.192.in-addr.arpa", &zones[REVERSE]);
 	client.zones = (struct zone_set){zones, ZONES};
@@ -41,8 +41,8 @@ build_site(struct conf *conf)
 
 		strlcpy(target->name, names[i], sizeof(target->name));
 		set_key(&target->tsig, names[i], target_secret);
-		assert_true(
-		    addr_parse("192.0.2.1:0", 0, &target->source_address));
+		assert_true(addr_parse("192.0.2.1:0", 0,
+		    &target->source_address));
 	}
 	conf->targets[SERVES_FORWARD].zones =
 	    (struct zone_set){&zones[FORWARD], 1};
@@ -148,8 +148,8 @@ test_script_is_embedded_unchanged(void **state)
 
 	(void)state;
 	expected_read(fopen(TEST_DIR "/../src/muxctl/powerdns.sh", "r"), text);
-	assert_string_equal(
-	    export_format_powerdns_sh, strstr(text, "\n\n") + strlen("\n\n"));
+	assert_string_equal(export_format_powerdns_sh,
+	    strstr(text, "\n\n") + strlen("\n\n"));
 }
 
 int

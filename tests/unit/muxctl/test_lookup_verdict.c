@@ -128,8 +128,8 @@ add_records(struct host *host, const struct row *row)
 	}
 	if (row->content != LEASE && row->content != STATIC)
 		return;
-	assert_true(addr_parse(
-	    OWN_ADDRESS, 0, &forward->addresses[forward->naddresses++]));
+	assert_true(addr_parse(OWN_ADDRESS, 0,
+	    &forward->addresses[forward->naddresses++]));
 	set_lines(forward, "60 A 192.0.2.1",
 	    row->a_differs ? "60 A 192.0.2.2" : NULL);
 	set_reverse(&host->reverses[host->nreverses++], row);

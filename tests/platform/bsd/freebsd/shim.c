@@ -185,8 +185,8 @@ fits(int fd, size_t len)
 {
 	if (!fits_udp(fd, len))
 		return false;
-	return require(
-	    fd < 0 || !table[fd].is_datagram_pair || len <= DATAGRAM_MAX,
+	return require(fd < 0 || !table[fd].is_datagram_pair ||
+			   len <= DATAGRAM_MAX,
 	    "a long datagram");
 }
 

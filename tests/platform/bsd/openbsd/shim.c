@@ -137,8 +137,8 @@ pledge(const char *promises, const char *execpromises)
 	seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0);
 	/* glibc's malloc() may try to read files in /proc and /sys. */
 	if (!has_promise("rpath"))
-		seccomp_rule_add(
-		    filter, SCMP_ACT_ERRNO(EACCES), SCMP_SYS(openat), 0);
+		seccomp_rule_add(filter, SCMP_ACT_ERRNO(EACCES),
+		    SCMP_SYS(openat), 0);
 	seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1);
 	require(seccomp_load(filter) == 0, "seccomp");
 	seccomp_release(filter);
@@ -169,8 +169,8 @@ may_write_files(void)
 {
 	struct rlimit limit;
 
-	return require(
-	    getrlimit(RLIMIT_FSIZE, &limit) == 0 && limit.rlim_cur > 0,
+	return require(getrlimit(RLIMIT_FSIZE, &limit) == 0 &&
+			   limit.rlim_cur > 0,
 	    "msync");
 }
 
@@ -188,8 +188,8 @@ resolve(const char *path, char out[PATH_MAX])
 	if (realpath(dirname(copy), out) == NULL)
 		return false;
 	snprintf(copy, sizeof(copy), "%s", path);
-	snprintf(
-	    out + strlen(out), PATH_MAX - strlen(out), "/%s", basename(copy));
+	snprintf(out + strlen(out), PATH_MAX - strlen(out), "/%s",
+	    basename(copy));
 	return true;
 }
 

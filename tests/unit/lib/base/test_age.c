@@ -23,8 +23,8 @@ test_largest_unit_is_used(void **state)
 
 	(void)state;
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		assert_string_equal(
-		    age_text(rows[i].seconds, text), rows[i].text);
+		assert_string_equal(age_text(rows[i].seconds, text),
+		    rows[i].text);
 }
 
 int

@@ -47,8 +47,8 @@ test_log_packets_are_sanitised(void **state)
 	assert_string_equal(text, "x");
 	assert_true(log_packet_text(&p, sizeof(p) - 1, text));
 	assert_int_equal(strlen(text), LOG_LINE_MAX - 1);
-	assert_false(
-	    log_packet_text(&p, sizeof(p), text)); /* no space for NUL */
+	assert_false(log_packet_text(&p, sizeof(p),
+	    text)); /* no space for NUL */
 	for (i = 0; i < 256; i++) {
 		p.text[0] = (char)i;
 		assert_true(log_packet_text(&p, head + 1, text));

@@ -420,10 +420,10 @@ checks_key_file_permissions(void **state)
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		write_file("k.key", rows[i].mode, KEY "\n");
-		conf = load_expecting(
-		    "c", rows[i].is_ok ? ""
-				       : "c:2: key_file \"k.key\": permissions "
-					 "are too open; run chmod 640\n");
+		conf = load_expecting("c",
+		    rows[i].is_ok ? ""
+				  : "c:2: key_file \"k.key\": permissions "
+				    "are too open; run chmod 640\n");
 		assert_int_equal(conf != NULL, rows[i].is_ok);
 		conf_free(conf);
 	}
@@ -437,8 +437,8 @@ world_readable_key_file_needs_setting(void **state)
 	(void)state;
 	write_file("k.key", 0444, KEY "\n");
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
-	assert_null(load_expecting(
-	    "c", "c:2: key_file \"k.key\": permissions are too open; " ADVICE));
+	assert_null(load_expecting("c",
+	    "c:2: key_file \"k.key\": permissions are too open; " ADVICE));
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY) ALLOW);
 	conf = load_expecting("c", "");
 	assert_non_null(conf);
@@ -453,12 +453,12 @@ key_file_must_be_regular(void **state)
 	(void)state;
 	write_file("c", 0644, LISTEN CLIENT(IN_FILE) TARGET(MASKED_KEY));
 	assert_int_equal(mkfifo(in_dir("k.key"), 0600), 0);
-	assert_null(load_expecting(
-	    "c", "c:2: key_file \"k.key\": not a regular file\n"));
+	assert_null(load_expecting("c",
+	    "c:2: key_file \"k.key\": not a regular file\n"));
 	assert_int_equal(unlink(in_dir("k.key")), 0);
 	assert_int_equal(symlink("l", in_dir("k.key")), 0);
-	assert_null(load_expecting(
-	    "c", "c:2: key_file \"k.key\": No such file or directory\n"));
+	assert_null(load_expecting("c",
+	    "c:2: key_file \"k.key\": No such file or directory\n"));
 	write_file("l", 0600, KEY);
 	conf = load_expecting("c", "");
 	assert_non_null(conf);
@@ -521,8 +521,8 @@ reports_path_of_included_file(void **state)
 	size_t len;
 
 	(void)state;
-	write_file(
-	    "c", 0600, LISTEN "@include \"i\"\n" CLIENT(INLINE) TARGET(INLINE));
+	write_file("c", 0600,
+	    LISTEN "@include \"i\"\n" CLIENT(INLINE) TARGET(INLINE));
 	write_file("i", 0600, "\nusr = 1;\n");
 	sink.arg = open_memstream(&diagnostics, &len);
 	assert_non_null(conf);
@@ -635,8 +635,8 @@ zone_set_covers_subdomains(void **state)
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		set.count = 0;
 		for (j = 0; j < 4 && rows[i].zones[j] != NULL; j++)
-			assert_true(name_from_text(
-			    rows[i].zones[j], &names[set.count++]));
+			assert_true(name_from_text(rows[i].zones[j],
+			    &names[set.count++]));
 		zone_set_sort(&set);
 		assert_true(name_from_text(rows[i].name, &name));
 		if (zone_set_covers(&set, &name) != rows[i].expected)
@@ -674,8 +674,8 @@ prefix_set_covers_addresses(void **state)
 	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		set.count = 0;
 		for (j = 0; j < 2 && rows[i].prefixes[j] != NULL; j++)
-			assert_true(prefix_parse(
-			    rows[i].prefixes[j], &prefixes[set.count++]));
+			assert_true(prefix_parse(rows[i].prefixes[j],
+			    &prefixes[set.count++]));
 		prefix_set_sort(&set);
 		assert_true(addr_parse(rows[i].addr, 0, &addr));
 		if (prefix_set_covers(&set, &addr) != rows[i].expected)
@@ -903,8 +903,8 @@ main(void)
 
 	each_file(TEST_DIR "/data/conf", add_case);
 	qsort(cases, ncases, sizeof(cases[0]), by_name);
-	failed = _cmocka_run_group_tests(
-	    "conf golden", cases, ncases, make_fixture_dir, remove_dir);
+	failed = _cmocka_run_group_tests("conf golden", cases, ncases,
+	    make_fixture_dir, remove_dir);
 	while (ncases > 0) {
 		free((char *)(uintptr_t)cases[--ncases].name);
 		free(cases[ncases].initial_state);

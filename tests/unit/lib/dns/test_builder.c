@@ -46,8 +46,8 @@ test_names_are_compressed(void **state)
 		    hex_octets(rows[i].rdata, rdata, sizeof(rdata)));
 		builder_init(&b, buf, OPCODE_UPDATE, &zone, TYPE_SOA);
 		builder_add(&b, MSG_UPDATE, &rr);
-		check_row_hex(
-		    rows[i].name, buf, builder_end(&b, &m), rows[i].message);
+		check_row_hex(rows[i].name, buf, builder_end(&b, &m),
+		    rows[i].message);
 	}
 }
 

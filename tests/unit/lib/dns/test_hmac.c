@@ -202,8 +202,8 @@ check_mac(size_t i, struct hmac *h, const struct hmac_part *parts, size_t n)
 
 	memset(mac, 0xa5, sizeof(mac));
 	check_row(cases[i].name, hmac_compute(h, parts, n, mac));
-	check_row_hex(
-	    cases[i].name, mac, strlen(cases[i].mac) / 2, cases[i].mac);
+	check_row_hex(cases[i].name, mac, strlen(cases[i].mac) / 2,
+	    cases[i].mac);
 }
 
 static void
@@ -264,10 +264,10 @@ test_context_is_reset(void **state)
 		for (len = 1; len <= sizeof(noise); len += 23) {
 			struct hmac_part other = {noise, len};
 
-			check_row(
-			    cases[i].name, hmac_compute(h, &other, 1, mac));
-			check_row(
-			    cases[i].name, memcmp(mac, first, mac_len) != 0);
+			check_row(cases[i].name,
+			    hmac_compute(h, &other, 1, mac));
+			check_row(cases[i].name,
+			    memcmp(mac, first, mac_len) != 0);
 			check_mac(i, h, &part, 1);
 		}
 		check_row(cases[i].name, hmac_compute(h, NULL, 0, mac));
@@ -330,8 +330,8 @@ test_algorithms_match_rfc8945(void **state)
 		check_row(text, alg != NULL);
 		assert_string_equal(alg->text, text);
 		check_row(text, name_from_text(algs[i].wire, &wire));
-		check_row_octets(
-		    text, alg->wire.data, alg->wire.len, wire.data, wire.len);
+		check_row_octets(text, alg->wire.data, alg->wire.len, wire.data,
+		    wire.len);
 		check_row_int(text, alg->hash, algs[i].hash);
 		check_row_int(text, alg->mac_len, algs[i].mac_len);
 		check_row_int(text, alg->mac_min, algs[i].mac_min);

@@ -146,8 +146,8 @@ static const struct {
     {"empty option",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0004", "0003 0000"), OK_OPT},
     {"three options",
-	"0001 0000 0000 0001" ZONE OPT_OPTIONS(
-	    "000f", "0003 0000 000a 0003 313233 000c 0000"),
+	"0001 0000 0000 0001" ZONE OPT_OPTIONS("000f",
+	    "0003 0000 000a 0003 313233 000c 0000"),
 	OK_OPT},
     {"option longer than the RDATA",
 	"0001 0000 0000 0001" ZONE OPT_OPTIONS("0004", "000a 00ff"),
@@ -238,8 +238,8 @@ test_wrong_length_is_rejected(void **state)
 			    cut < 12 ? MSG_SHORT : MSG_FORMERR;
 
 			if (cut != len)
-				check_row_int(
-				    rows[i].name, parse(buf, cut, &m), want);
+				check_row_int(rows[i].name, parse(buf, cut, &m),
+				    want);
 		}
 	}
 }
@@ -269,8 +269,8 @@ test_fields_are_parsed(void **state)
 	assert_int_equal(m.counts[MSG_ADDITIONAL], 1);
 	assert_true(m.has_zone);
 	assert_true(msg_zone_is_single(&m));
-	check_row_hex(
-	    "zone", m.zone.data, m.zone.len, "076578616d706c65 0474657374 00");
+	check_row_hex("zone", m.zone.data, m.zone.len,
+	    "076578616d706c65 0474657374 00");
 	assert_int_equal(m.zone_type, TYPE_SOA);
 	assert_int_equal(m.zone_class, CLASS_IN);
 	assert_int_equal(m.zone_end, 30);
@@ -325,8 +325,8 @@ test_sections_are_located(void **state)
 	assert_int_equal(m.opt.udp_size, 512);
 	assert_int_equal(m.opt.version, 1);
 
-	len = hex_octets(
-	    "1234 a805 0002 0000 0000 0000" ZONE ZONE, buf, sizeof(buf));
+	len = hex_octets("1234 a805 0002 0000 0000 0000" ZONE ZONE, buf,
+	    sizeof(buf));
 	assert_int_equal(parse(buf, len, &m), MSG_OK);
 	assert_int_equal(m.zone_end, 30);
 	assert_int_equal(m.prereq_start, 48);
@@ -357,8 +357,8 @@ test_opt_fields_are_parsed(void **state)
 	for (i = 0; i < NELEM(opts); i++) {
 		const char *name = opts[i].name;
 
-		len = hex_octets(
-		    "beef 2800 0001 0000 0000 0001" ZONE, buf, sizeof(buf));
+		len = hex_octets("beef 2800 0001 0000 0000 0001" ZONE, buf,
+		    sizeof(buf));
 		len += hex_octets(opts[i].hex, buf + len, sizeof(buf) - len);
 		buf[11] = i + 1 == NELEM(opts) ? 2 : 1;
 		check_row_int(name, parse(buf, len, &m), MSG_OK);
@@ -382,8 +382,8 @@ test_length_limits_are_enforced(void **state)
 		check_row_int("length", parse(big, len, &m),
 		    len < 12 ? MSG_SHORT : MSG_OK);
 		if (len < 12)
-			check_row_octets(
-			    "length", &m, sizeof(m), &before, sizeof(m));
+			check_row_octets("length", &m, sizeof(m), &before,
+			    sizeof(m));
 	}
 	/* one update whose RDATA fills the message */
 	big[9] = 1;
@@ -453,8 +453,8 @@ test_pointer_chains_are_bounded(void **state)
 	for (i = 0; i < NELEM(chains); i++) {
 		len = chained_message(buf, chains[i].cap, chains[i].hops);
 		check_row(chains[i].name, chains[i].cap - len < 12);
-		check_row_int(
-		    chains[i].name, parse(buf, len, &m), chains[i].want);
+		check_row_int(chains[i].name, parse(buf, len, &m),
+		    chains[i].want);
 	}
 	free(buf);
 }

@@ -281,8 +281,8 @@ test_write_respects_capacity(void **state)
 		wr_init(&w, buf, cap);
 		name_write(&w, &n);
 		check_row_int("capacity", wr_ok(&w), cap >= 6);
-		check_row_hex(
-		    "capacity", buf, w.pos, cap >= 6 ? "024162016300" : "");
+		check_row_hex("capacity", buf, w.pos,
+		    cap >= 6 ? "024162016300" : "");
 	}
 }
 
@@ -355,8 +355,8 @@ test_text_is_parsed_and_formatted(void **state)
 		const char *name = texts[i].name;
 		const char *back = texts[i].back;
 		/* An exact-size copy lets ASan detect overreads. */
-		char *copy = (char *)octets_dup(
-		    texts[i].text, strlen(texts[i].text) + 1);
+		char *copy = (char *)octets_dup(texts[i].text,
+		    strlen(texts[i].text) + 1);
 		bool ok = name_from_text(copy, &got);
 
 		free(copy);
@@ -484,8 +484,8 @@ test_subdomain_respects_labels(void **state)
 
 		check_row(name, name_from_text(subdomains[i].below, &n));
 		check_row(name, name_from_text(subdomains[i].zone, &zone));
-		check_row_int(
-		    name, name_is_subdomain(&n, &zone), subdomains[i].want);
+		check_row_int(name, name_is_subdomain(&n, &zone),
+		    subdomains[i].want);
 	}
 }
 
@@ -502,8 +502,8 @@ test_subdomain_of_every_suffix(void **state)
 		zone.len = (uint8_t)(n.len - skip);
 		memcpy(zone.data, n.data + skip, zone.len);
 		check_row("suffix", name_is_subdomain(&n, &zone));
-		check_row_int(
-		    "suffix", name_is_subdomain(&zone, &n), skip == 0);
+		check_row_int("suffix", name_is_subdomain(&zone, &n),
+		    skip == 0);
 		if (zone.len == 1)
 			break;
 		zone.data[zone.len - 2] ^= 1; /* the last character */
@@ -591,8 +591,8 @@ test_cmp_is_a_total_order(void **state)
 		for (j = 0; j < NELEM(ordered); j++) {
 			int ij = sign(name_cmp(&n[i], &n[j]));
 
-			check_row_int(
-			    ordered[i], ij, -sign(name_cmp(&n[j], &n[i])));
+			check_row_int(ordered[i], ij,
+			    -sign(name_cmp(&n[j], &n[i])));
 			check_row_int(ordered[i], ij == 0, i == j);
 			for (k = 0; k < NELEM(ordered); k++) {
 				if (ij < 0 && name_cmp(&n[j], &n[k]) < 0)

@@ -80,9 +80,9 @@ set_field(struct vector *v, const char *word, const char *value)
 	else if (strcmp(word, "key") == 0)
 		build_name(value, &v->key);
 	else if (strcmp(word, "secret") == 0)
-		check_row(
-		    v->title, base64_decode(value, strlen(value), v->secret,
-				  sizeof(v->secret), &v->secret_len));
+		check_row(v->title,
+		    base64_decode(value, strlen(value), v->secret,
+			sizeof(v->secret), &v->secret_len));
 	else if (strcmp(word, "alg") == 0)
 		v->alg = hmac_alg_by_text(value);
 	else if (strcmp(word, "now") == 0)
@@ -90,8 +90,8 @@ set_field(struct vector *v, const char *word, const char *value)
 	else if (strcmp(word, "min") == 0)
 		v->min = (unsigned)strtoul(value, NULL, 10);
 	else if (strcmp(word, "request") == 0)
-		v->request.len = (uint8_t)hex_octets(
-		    value, v->request.data, sizeof(v->request.data));
+		v->request.len = (uint8_t)hex_octets(value, v->request.data,
+		    sizeof(v->request.data));
 	else if (strcmp(word, "message") == 0)
 		v->len = hex_octets(value, v->message, sizeof(v->message));
 	else if (strcmp(word, "write") == 0)
@@ -481,8 +481,8 @@ check_mac_len(const char *alg, unsigned mac_len, char letter)
 	    want == TSIG_FORMERR ? TSIG_FORMERR : TSIG_BADSIG);
 	f.tsig.is_mac_flipped = false;
 	f.mac_min = 1; /* accept any truncation that the RFC allows */
-	check_result(
-	    row, verify_forge(&f, alg), want == TSIG_BADTRUNC ? TSIG_OK : want);
+	check_result(row, verify_forge(&f, alg),
+	    want == TSIG_BADTRUNC ? TSIG_OK : want);
 }
 
 static void
@@ -492,11 +492,11 @@ test_mac_length_is_checked(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(mac_rows); i++) {
-		check_row_int(
-		    mac_rows[i].alg, strlen(mac_rows[i].want), NELEM(mac_lens));
+		check_row_int(mac_rows[i].alg, strlen(mac_rows[i].want),
+		    NELEM(mac_lens));
 		for (n = 0; n < NELEM(mac_lens); n++)
-			check_mac_len(
-			    mac_rows[i].alg, mac_lens[n], mac_rows[i].want[n]);
+			check_mac_len(mac_rows[i].alg, mac_lens[n],
+			    mac_rows[i].want[n]);
 	}
 }
 
@@ -514,10 +514,10 @@ test_fields_are_parsed(void **state)
 	build_hex(&o, GOLDEN);
 	build_sign(&o, &s, NULL, &mac);
 	assert_true(tsig_parse(buf, o.len, 61, &t));
-	check_row_hex(
-	    "key", t.key.data, t.key.len, "036b6579 076578616d706c65 00");
-	check_row_hex(
-	    "algorithm", t.alg.data, t.alg.len, "0b686d61632d736861323536 00");
+	check_row_hex("key", t.key.data, t.key.len,
+	    "036b6579 076578616d706c65 00");
+	check_row_hex("algorithm", t.alg.data, t.alg.len,
+	    "0b686d61632d736861323536 00");
 	assert_int_equal(t.time_signed, BUILD_NOW);
 	assert_int_equal(t.fudge_s, 300);
 	check_row_octets("MAC", t.mac, t.mac_len, mac.data, 32);
@@ -619,8 +619,8 @@ check_written(const struct write_case *c, size_t i, const uint8_t *wire,
 	check_row(c->row, tsig_parse(wire, c->want_len, c->base_len, &t));
 	check_row(c->row, name_eq(&t.key, &c->key));
 	check_row_octets(c->row, t.mac, t.mac_len, mac->data, mac->len);
-	check_row_int(
-	    c->row, mac->len, writes[i].is_signed ? c->params.mac_len : 0);
+	check_row_int(c->row, mac->len,
+	    writes[i].is_signed ? c->params.mac_len : 0);
 	check_row_int(c->row, t.error, writes[i].error);
 	check_row_int(c->row, t.original_id, 0xbeef);
 	check_row_int(c->row, t.time_signed, BUILD_NOW);
@@ -648,8 +648,8 @@ check_write(const struct write_case *c, size_t i, size_t cap)
 		check_row_int(c->row, w.pos, c->want_len);
 		check_written(c, i, buf, &mac);
 	} else {
-		check_row_octets(
-		    c->row, buf, c->base_len, c->base, c->base_len);
+		check_row_octets(c->row, buf, c->base_len, c->base,
+		    c->base_len);
 	}
 	free(buf);
 }
@@ -729,8 +729,8 @@ test_write_increments_arcount(void **state)
 		check_row_int(name, wr_ok(&w), arcounts[i].ok);
 		if (!arcounts[i].ok)
 			continue;
-		check_row_int(
-		    name, buf[10] << 8 | buf[11], arcounts[i].arcount + 1);
+		check_row_int(name, buf[10] << 8 | buf[11],
+		    arcounts[i].arcount + 1);
 		/* The digest uses the ARCOUNT without the TSIG record. */
 		check_row(name, tsig_parse(buf, w.pos, c.base_len, &t));
 		check_result(name,
@@ -819,13 +819,13 @@ test_response_covers_request_mac(void **state)
 	check_result("chained", verify(buf, w.pos, &c.policy), TSIG_OK);
 	for (bit = 0; bit < 8 * 20; bit++) {
 		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		check_result(
-		    "one bit", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
+		check_result("one bit", verify(buf, w.pos, &c.policy),
+		    TSIG_BADSIG);
 		request.data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 	}
 	for (request.len = 0; request.len < 20; request.len++)
-		check_result(
-		    "shorter", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
+		check_result("shorter", verify(buf, w.pos, &c.policy),
+		    TSIG_BADSIG);
 	c.policy.request = NULL;
 	check_result("none", verify(buf, w.pos, &c.policy), TSIG_BADSIG);
 	hmac_free(c.policy.hmac);

@@ -54,8 +54,8 @@ make_stream(size_t n, size_t period)
 		m->tsig.mac = NULL;
 		assert_true(build_stream_add(&chain, &o, s));
 		if (!s.is_missing)
-			assert_true(
-			    tsig_parse(o.data, o.len, BODY_LEN, &m->tsig));
+			assert_true(tsig_parse(o.data, o.len, BODY_LEN,
+			    &m->tsig));
 	}
 }
 
@@ -122,8 +122,8 @@ test_modified_messages_are_detected(void **state)
 			if (at < 2 && i % 3 == 0)
 				continue;
 			messages[i].data[at] ^= 1;
-			assert_int_equal(
-			    first_rejected(10, 0), (i + 2) / 3 * 3);
+			assert_int_equal(first_rejected(10, 0),
+			    (i + 2) / 3 * 3);
 			messages[i].data[at] ^= 1;
 		}
 	}
@@ -163,6 +163,6 @@ main(void)
 	    cmocka_unit_test(test_modified_tsig_fields_are_detected),
 	};
 
-	return cmocka_run_group_tests_name(
-	    "tsig_stream", tests, set_up, tear_down);
+	return cmocka_run_group_tests_name("tsig_stream", tests, set_up,
+	    tear_down);
 }

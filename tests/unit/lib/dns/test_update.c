@@ -37,8 +37,8 @@
  * Builds an UPDATE from hex; counts is PRCOUNT and UPCOUNT. Returns its length.
  */
 static size_t
-message(
-    const char *counts, const char *prereqs, const char *updates, uint8_t *buf)
+message(const char *counts, const char *prereqs, const char *updates,
+    uint8_t *buf)
 {
 	size_t len = hex_octets("beef 2800 0001", buf, MSG_MAX);
 
@@ -124,8 +124,8 @@ test_records_are_validated(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		size_t len = message(
-		    rows[i].counts, rows[i].prereqs, rows[i].updates, buf);
+		size_t len = message(rows[i].counts, rows[i].prereqs,
+		    rows[i].updates, buf);
 
 		check_row_int(rows[i].name,
 		    check(rows[i].name, buf, len, &forms), rows[i].want);
@@ -325,8 +325,8 @@ test_update_forms_are_detected(void **state)
 
 		len = message(form_rows[i].counts, form_rows[i].prereqs,
 		    form_rows[i].updates, buf);
-		check_row_int(
-		    name, check(name, buf, len, &forms), RCODE_NOERROR);
+		check_row_int(name, check(name, buf, len, &forms),
+		    RCODE_NOERROR);
 		check_row_int(name, forms.prereqs, form_rows[i].want_prereqs);
 		check_row_int(name, forms.updates, form_rows[i].want_updates);
 	}
@@ -435,8 +435,8 @@ test_rdata_needs_exact_length(void **state)
 		len = (int)hex_octets(valid[i].hex, buf, sizeof(buf));
 		for (more = -len; more <= 40; more++)
 			check_row_int(name,
-			    is_well_formed(
-				name, valid[i].type, valid[i].hex, more),
+			    is_well_formed(name, valid[i].type, valid[i].hex,
+				more),
 			    more == 0);
 	}
 }
@@ -594,8 +594,8 @@ test_change_after_parsing_is_formerr(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(counts); i++) {
-		len = message(
-		    counts[i], H1 "000c 0001 00000000 0002 c00c", "", wire);
+		len = message(counts[i], H1 "000c 0001 00000000 0002 c00c", "",
+		    wire);
 		assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 		wire[len - 3] = 3; /* RDLENGTH */
 		assert_int_equal(update_check(wire, &m, &forms, &(size_t){0}),

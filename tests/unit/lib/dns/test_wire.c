@@ -68,10 +68,10 @@ test_read_integers_checks_bounds(void **state)
 
 			rd_init(&r, copy, len);
 			v = read_width(&r, widths[i].width);
-			check_row_int(
-			    widths[i].name, v, fits ? widths[i].value : 0);
-			check_row_int(
-			    widths[i].name, r.pos, fits ? widths[i].width : 0);
+			check_row_int(widths[i].name, v,
+			    fits ? widths[i].value : 0);
+			check_row_int(widths[i].name, r.pos,
+			    fits ? widths[i].width : 0);
 			check_row_int(widths[i].name, rd_ok(&r), fits);
 			check_row_int(widths[i].name, rd_at_end(&r),
 			    len == widths[i].width);
@@ -289,8 +289,8 @@ test_write_failure_sticks(void **state)
 	wr_patch_u16(&w, 0, 0);
 	assert_false(wr_ok(&w));
 	assert_int_equal(w.pos, 4);
-	check_row_octets(
-	    "after a failure", buf, sizeof(buf), blank, sizeof(blank));
+	check_row_octets("after a failure", buf, sizeof(buf), blank,
+	    sizeof(blank));
 
 	wr_init(&w, buf, sizeof(buf));
 	wr_bytes(&w, blank, SIZE_MAX);
@@ -401,8 +401,8 @@ test_patch_stays_within_written_data(void **state)
 		wr_patch_u16(&w, patches[i].pos, patches[i].value);
 		check_row_int(name, wr_ok(&w), hex != NULL);
 		check_row_int(name, w.pos, patches[i].written);
-		check_row_hex(
-		    name, buf, sizeof(buf), hex != NULL ? hex : "a5a5a5a5");
+		check_row_hex(name, buf, sizeof(buf),
+		    hex != NULL ? hex : "a5a5a5a5");
 	}
 }
 

@@ -42,8 +42,8 @@ add_operation(struct builder *builder, char operation, const struct name *owner)
 
 /* Returns a write that is valid for WRITES_MAX calls. */
 static inline struct request *
-write_in(
-    const char *zone_text, const struct marker *marker, const char *records)
+write_in(const char *zone_text, const struct marker *marker,
+    const char *records)
 {
 	static uint8_t bufs[WRITES_MAX][DNS_MSG_MAX];
 	static struct request writes[WRITES_MAX];

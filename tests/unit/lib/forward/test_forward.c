@@ -91,8 +91,8 @@ test_update_is_stripped_and_signed(void **state)
 		build_request(&req, wire, o.len);
 		len = forward_write(&req, &tsig, hmac, &forward, got);
 		build_sign(&want, &s, NULL, &mac);
-		check_row_octets(
-		    updates[i].name, got, len, want.data, want.len);
+		check_row_octets(updates[i].name, got, len, want.data,
+		    want.len);
 		check_row_octets(updates[i].name, forward.mac.data,
 		    forward.mac.len, mac.data, mac.len);
 		check_row_int(updates[i].name, forward_len(&req, &tsig), len);
@@ -260,8 +260,8 @@ static const struct row responses[] = {
     VALID("with OPT", "1234a800 0001000000000001" ZONE OPT),
     VALID("Original ID differs", RESPONSE("a800"), .tsig = {.id_off = 1}),
     VALID("Other Data", RESPONSE("a800"), .tsig = {.other = "010203"}),
-    VALID(
-	"time: within its fudge", RESPONSE("a800"), .tsig = {.time_off = -300}),
+    VALID("time: within its fudge", RESPONSE("a800"),
+	.tsig = {.time_off = -300}),
     VALID("time: fudge 65535", RESPONSE("a800"),
 	.tsig = {.time_off = 60000, .fudge_off = 65235}),
     VALID("MAC size: policy 16", RESPONSE("a800"), .tsig = {.mac_len = 16},
@@ -313,8 +313,8 @@ static const struct row responses[] = {
     IGN("MAC size: 33", RESPONSE("a800"), WRONG_MAC, .tsig = {.mac_len = 33}),
     FAIL("time: late", RESPONSE("a800"), CLOCK_SKEW,
 	.tsig = {.time_off = -1000}),
-    FAIL(
-	"time: early", RESPONSE("a800"), CLOCK_SKEW, .tsig = {.time_off = 301}),
+    FAIL("time: early", RESPONSE("a800"), CLOCK_SKEW,
+	.tsig = {.time_off = 301}),
     FAIL("BADTIME", RESPONSE("a809"), BADTIME, .rcode = 9, .target_off = 4096,
 	.tsig = {.error = 18, .other = "000065540100"}),
     BAD_ERROR("invalid BADTIME: other of 3", RESPONSE("a809"), .rcode = 9,
@@ -329,8 +329,8 @@ static const struct row responses[] = {
 	.tsig = {.error = 18, .other = "000065540100", .mac_len = -1}),
     FAIL("BADTRUNC", RESPONSE("a809"), BADTRUNC, .rcode = 9,
 	.tsig = {.error = 22}),
-    BAD_ERROR(
-	"BADKEY, signed", RESPONSE("a809"), .rcode = 9, .tsig = {.error = 17}),
+    BAD_ERROR("BADKEY, signed", RESPONSE("a809"), .rcode = 9,
+	.tsig = {.error = 17}),
     BAD_ERROR("error 1, signed", RESPONSE("a800"), .tsig = {.error = 1}),
 
     ROW("signed TC", RESPONSE("aa00"), TRUNCATED, TSTAT_NO_CAUSE,
@@ -374,8 +374,9 @@ send_golden(struct sent *s)
 	golden(&s->req, s->data);
 	s->forward = (struct forward_state){.id = ID, .time_signed = BUILD_NOW};
 	s->key = tsig;
-	assert_int_not_equal(
-	    forward_write(&s->req, &s->key, hmac, &s->forward, scratch), 0);
+	assert_int_not_equal(forward_write(&s->req, &s->key, hmac, &s->forward,
+				 scratch),
+	    0);
 	s->e = (struct forward_context){.req = &s->req,
 	    .tsig = &s->key,
 	    .hmac = hmac,
@@ -384,8 +385,8 @@ send_golden(struct sent *s)
 }
 
 static void
-build_response(
-    const struct row *row, const struct sent *sent, struct build_out *o)
+build_response(const struct row *row, const struct sent *sent,
+    struct build_out *o)
 {
 	struct mac request = sent->forward.mac, mac;
 	struct tsig_spec s = row->tsig;
@@ -436,8 +437,8 @@ test_responses_are_verified(void **state)
 		check_row_int(row->name, a.kind, row->kind);
 		check_row_int(row->name, a.cause, row->cause);
 		check_row_int(row->name, a.rcode, row->rcode);
-		check_row_int(
-		    row->name, a.is_authenticated, row->is_authenticated);
+		check_row_int(row->name, a.is_authenticated,
+		    row->is_authenticated);
 		if (row->is_authenticated && row->kind != FORWARD_IGNORED)
 			check_row_int(row->name, a.target_time,
 			    BUILD_NOW + (row->target_off != 0
@@ -513,8 +514,8 @@ test_unsigned_target_must_echo_zone(void **state)
 	check_row_int("length", len, sent.req.msg.additional_start);
 	check_row_int("length", forward_len(&sent.req, &sent.key), len);
 	check_row_int("ARCOUNT", build_u16_at(got, 10), 0);
-	check_row_octets(
-	    "the rest", got + 12, len - 12, sent.data + 12, len - 12);
+	check_row_octets("the rest", got + 12, len - 12, sent.data + 12,
+	    len - 12);
 	for (i = 0; i < NELEM(rows); i++) {
 		struct build_out o = {wire, 0};
 
@@ -542,10 +543,10 @@ check_flips(const struct sent *sent, struct build_out *o)
 		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
 		check_exact(&sent->e, o->data, o->len, &a);
 		o->data[bit / 8] ^= (uint8_t)(1u << bit % 8);
-		snprintf(
-		    row, sizeof(row), "octet %zu bit %zu", bit / 8, bit % 8);
-		check_row_int(
-		    row, a.kind, harmless ? FORWARD_VALID : FORWARD_IGNORED);
+		snprintf(row, sizeof(row), "octet %zu bit %zu", bit / 8,
+		    bit % 8);
+		check_row_int(row, a.kind,
+		    harmless ? FORWARD_VALID : FORWARD_IGNORED);
 		check_row_int(row, a.is_authenticated, harmless);
 	}
 }

@@ -119,8 +119,8 @@ test_message_has_the_marker_guard_once(void **state)
 	assert_true(group_add(&group, write_of("?C !C")));
 	built = group_build(&group);
 	assert_non_null(built);
-	check_row_octets(
-	    "group", built->data, built->len, expected->data, expected->len);
+	check_row_octets("group", built->data, built->len, expected->data,
+	    expected->len);
 }
 
 static size_t

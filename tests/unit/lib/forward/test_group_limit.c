@@ -29,8 +29,8 @@ next_size(enum group_operation operation)
 	struct group_size size = {{0}};
 
 	size.records[operation] = WAITING;
-	while (
-	    size.records[operation] > 1 && !group_limit_allows(&limit, &size))
+	while (size.records[operation] > 1 &&
+	       !group_limit_allows(&limit, &size))
 		size.records[operation]--;
 	return size.records[operation];
 }

@@ -30,10 +30,10 @@ test_messages_are_well_formed(void **state)
 	for (i = 0; i < NELEM(messages); i++) {
 		probe_build(&p, messages[i].kind, &zone);
 		len = hex_octets(messages[i].hex, want, sizeof(want));
-		check_row_octets(
-		    messages[i].name, p.req.data, p.req.len, want, len);
-		check_row_int(
-		    messages[i].name, p.req.msg.additional_start, len);
+		check_row_octets(messages[i].name, p.req.data, p.req.len, want,
+		    len);
+		check_row_int(messages[i].name, p.req.msg.additional_start,
+		    len);
 		check_row(messages[i].name, p.req.forms.prereqs != 0);
 	}
 	check_row_int("valid update",
@@ -156,8 +156,8 @@ test_results_are_diagnosed(void **state)
 		got = probe_text(&r, buf);
 		if (strncmp(got, row->diagnosis, strlen(row->diagnosis)) != 0)
 			fail_msg("row \"%s\": %s", row->name, got);
-		check_row_int(
-		    row->name, probe_is_ok(&r), strncmp(got, "OK", 2) == 0);
+		check_row_int(row->name, probe_is_ok(&r),
+		    strncmp(got, "OK", 2) == 0);
 		check_row(row->name, strpbrk(got, "\"\\\n") == NULL);
 	}
 }

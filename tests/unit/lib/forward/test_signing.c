@@ -91,8 +91,8 @@ add_record(struct signing *signing, char name)
 	assert_true(name_from_text("test", &zone));
 	assert_true(name_from_text(record->owner, &rr.owner));
 	rr.type = record->type;
-	rd_init(
-	    &rr.rdata, rdata, hex_octets(record->rdata, rdata, sizeof(rdata)));
+	rd_init(&rr.rdata, rdata,
+	    hex_octets(record->rdata, rdata, sizeof(rdata)));
 	signing_add(signing, &zone, &rr);
 }
 

@@ -40,8 +40,8 @@ run(unsigned elapsed_ms)
 	target_io_process(target, pfd, now_us);
 	(void)stream_fill(&in, server_fd);
 	while ((data = stream_next(&in, &len)) != NULL)
-		assert_int_equal(
-		    msg_parse(data, len, &messages[nmessages++]), MSG_OK);
+		assert_int_equal(msg_parse(data, len, &messages[nmessages++]),
+		    MSG_OK);
 	while (target_next_result(target, &result))
 		results[result.job_id.number] = result;
 }
@@ -141,8 +141,8 @@ connect_server(unsigned rtt_ms)
 	if (server_fd != -1)
 		close(server_fd);
 	assert_int_equal(socketpair(AF_UNIX, SOCK_STREAM, 0, fds), 0);
-	assert_true(
-	    sock_set_flags(fds[0]) != -1 && sock_set_flags(fds[1]) != -1);
+	assert_true(sock_set_flags(fds[0]) != -1 &&
+		    sock_set_flags(fds[1]) != -1);
 	/* run() needs whole messages, whatever the system's default is. */
 	assert_int_equal(setsockopt(fds[0], SOL_SOCKET, SO_SNDBUF, &buffer_size,
 			     sizeof(buffer_size)),
@@ -230,8 +230,8 @@ static void
 check_results(uint32_t first, enum target_counter cause)
 {
 	for (; first < njobs; first++) {
-		assert_int_not_equal(
-		    results[first].outcome.class, OUTCOME_PENDING);
+		assert_int_not_equal(results[first].outcome.class,
+		    OUTCOME_PENDING);
 		assert_int_equal(results[first].outcome.cause, cause);
 	}
 }

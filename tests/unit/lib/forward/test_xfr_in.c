@@ -231,8 +231,8 @@ test_first_response_must_match_query(void **state)
 		x = start_transfer();
 		len = write_response("3 " SOA H1_A SOA, wire);
 		(void)hex_octets(cases[i].hex, wire + cases[i].at, 8);
-		check_row(
-		    cases[i].name, !xfr_in_handle_response(x, wire, len, NOW));
+		check_row(cases[i].name,
+		    !xfr_in_handle_response(x, wire, len, NOW));
 		check_row_int(cases[i].name, x->state, XFR_FAILED);
 		if (cases[i].error != NULL)
 			assert_string_equal(x->error, cases[i].error);

@@ -48,16 +48,16 @@ check_ring(const char *row, struct queue *q, size_t slots)
 		/* Alternate between mostly filling and mostly draining. */
 		if ((seed >> 16) % 4 < (step / (2 * slots) % 2 == 0 ? 3 : 1)) {
 			fill_item(item, q->item_len, put);
-			check_row_int(
-			    row, queue_push(q, item), put - taken < slots);
+			check_row_int(row, queue_push(q, item),
+			    put - taken < slots);
 			put += put - taken < slots;
 		} else {
 			check_row_int(row, queue_pop(q, item), taken < put);
 			if (taken == put)
 				continue;
 			fill_item(want, q->item_len, taken++);
-			check_row_octets(
-			    row, item, q->item_len, want, q->item_len);
+			check_row_octets(row, item, q->item_len, want,
+			    q->item_len);
 		}
 		check_row_int(row, queue_is_empty(q), put == taken);
 	}
@@ -281,14 +281,14 @@ run_workload(size_t row)
 		channels[i].items = workloads[row].items;
 		channels[i].burst = workloads[row].burst;
 		channels[i].waits_for_sleep = workloads[row].waits_for_sleep;
-		assert_true(queue_init(
-		    &channels[i].q, workloads[row].capacity, sizeof(unsigned)));
-		assert_int_equal(
-		    pthread_create(&threads[i], NULL, produce, &channels[i]),
+		assert_true(queue_init(&channels[i].q, workloads[row].capacity,
+		    sizeof(unsigned)));
+		assert_int_equal(pthread_create(&threads[i], NULL, produce,
+				     &channels[i]),
 		    0);
 	}
-	check_row_int(
-	    workloads[row].name, consume(&w, channels, n), UINT32_MAX);
+	check_row_int(workloads[row].name, consume(&w, channels, n),
+	    UINT32_MAX);
 	for (i = 0; i < n; i++) {
 		pthread_join(threads[i], NULL);
 		check_row(workloads[row].name, queue_is_empty(&channels[i].q));
@@ -358,8 +358,8 @@ test_no_wakeup_is_lost(void **state)
 		sides[i].in.wakeup = &wakeups[i];
 		sides[i].out = &sides[1 - i].in;
 	}
-	assert_int_equal(
-	    pthread_create(&thread, NULL, echo_thread, &sides[1]), 0);
+	assert_int_equal(pthread_create(&thread, NULL, echo_thread, &sides[1]),
+	    0);
 	check_row("round trips", echo(&sides[0], 1));
 	pthread_join(thread, &result);
 	check_row("round trips", result != NULL);

@@ -191,10 +191,10 @@ test_eof_keeps_complete_messages(void **state)
 		close(s.fds[1]);
 		s.fds[1] = -1;
 		if (i > 0)
-			check_row_int(
-			    row, stream_fill(&s.in, s.fds[0]), STREAM_OK);
-		check_row_int(
-		    row, check_messages(row, &s, 0), count_complete(i));
+			check_row_int(row, stream_fill(&s.in, s.fds[0]),
+			    STREAM_OK);
+		check_row_int(row, check_messages(row, &s, 0),
+		    count_complete(i));
 		check_row_int(row, stream_fill(&s.in, s.fds[0]), STREAM_CLOSED);
 		for (k = at = 0; k < count_complete(i); k++)
 			at += STREAM_PREFIX_LEN + lengths[k];
@@ -210,8 +210,8 @@ test_read_error_is_reported(void **state)
 
 	(void)state;
 	open_stream(&s, 1);
-	check_row_int(
-	    "nothing yet", stream_fill(&s.in, s.fds[0]), STREAM_AGAIN);
+	check_row_int("nothing yet", stream_fill(&s.in, s.fds[0]),
+	    STREAM_AGAIN);
 	check_row("nothing yet", !stream_has_data(&s.in));
 	check_row_int("no descriptor", stream_fill(&s.in, -1), STREAM_ERROR);
 	check_row_int("no descriptor", errno, EBADF);
@@ -242,8 +242,8 @@ test_largest_messages_arrive(void **state)
 		check_row("longest", io == STREAM_OK || sent < len);
 		while ((msg = stream_next(&s.in, &msg_len)) != NULL) {
 			fill_message(want, lens[seen], seen);
-			check_row_octets(
-			    "longest", msg, msg_len, want, lens[seen]);
+			check_row_octets("longest", msg, msg_len, want,
+			    lens[seen]);
 			seen++;
 		}
 	}
@@ -334,8 +334,8 @@ test_slow_reader_loses_nothing(void **state)
 		put_all(&o);
 		io = stream_flush(&o.s.out, o.s.fds[0]);
 		check_row("flush", io == STREAM_OK || io == STREAM_AGAIN);
-		check_row_int(
-		    "flush", io == STREAM_OK, o.s.out.start == o.s.out.end);
+		check_row_int("flush", io == STREAM_OK,
+		    o.s.out.start == o.s.out.end);
 		blocked += io == STREAM_AGAIN;
 		read_some(&o, 1 + round * 37 % 8192);
 	}
@@ -345,8 +345,8 @@ test_slow_reader_loses_nothing(void **state)
 	while (o.got_which < o.which)
 		read_some(&o, 8192);
 	check_row_int("all sent", o.s.out.sent, o.total);
-	check_row_int(
-	    "nothing to do", stream_flush(&o.s.out, o.s.fds[0]), STREAM_OK);
+	check_row_int("nothing to do", stream_flush(&o.s.out, o.s.fds[0]),
+	    STREAM_OK);
 	close_stream(&o.s);
 }
 

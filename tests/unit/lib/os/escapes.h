@@ -159,8 +159,8 @@ try_mmap_exec(void)
 static int
 try_mprotect_exec(void)
 {
-	void *data = mmap(
-	    NULL, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANON, -1, 0);
+	void *data = mmap(NULL, 4096, PROT_READ | PROT_WRITE,
+	    MAP_PRIVATE | MAP_ANON, -1, 0);
 
 	return result(mprotect(data, 4096, PROT_READ | PROT_EXEC));
 }

@@ -80,8 +80,8 @@ try_fast_open_sendmsg(void)
 	const struct msghdr msg = {
 	    .msg_name = &non_target.sa, .msg_namelen = addr_len(&non_target)};
 
-	return result(sendmsg(
-	    compat_socket(AF_INET, SOCK_STREAM, 0), &msg, MSG_FASTOPEN));
+	return result(sendmsg(compat_socket(AF_INET, SOCK_STREAM, 0), &msg,
+	    MSG_FASTOPEN));
 }
 
 static int
@@ -89,8 +89,8 @@ try_setsockopt(void)
 {
 	int on = 1;
 
-	return result(compat_setsockopt(
-	    listening_fd, SOL_SOCKET, SO_TIMESTAMP, &on, sizeof(on)));
+	return result(compat_setsockopt(listening_fd, SOL_SOCKET, SO_TIMESTAMP,
+	    &on, sizeof(on)));
 }
 
 #endif

@@ -127,8 +127,8 @@ first_ids_of_a_child(uint16_t ids[FIRST])
 		_exit(write(fds[1], ids, FIRST * sizeof(*ids)) < 0);
 	}
 	assert_int_not_equal(pid, -1);
-	assert_int_equal(
-	    read(fds[0], ids, FIRST * sizeof(*ids)), FIRST * sizeof(*ids));
+	assert_int_equal(read(fds[0], ids, FIRST * sizeof(*ids)),
+	    FIRST * sizeof(*ids));
 	assert_int_equal(waitpid(pid, &status, 0), pid);
 	assert_int_equal(status, 0);
 	close(fds[0]);
@@ -150,8 +150,8 @@ test_ids_differ_after_fork(void **state)
 	for (i = 0; i < NELEM(ids); i++) {
 		first_ids_of_a_child(ids[i]);
 		for (j = 0; j < i; j++)
-			assert_memory_not_equal(
-			    ids[i], ids[j], FIRST * sizeof(ids[i][0]));
+			assert_memory_not_equal(ids[i], ids[j],
+			    FIRST * sizeof(ids[i][0]));
 	}
 }
 

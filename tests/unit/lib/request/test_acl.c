@@ -214,11 +214,11 @@ test_sync_metadata_is_reserved(void **state)
 		begin(&o, 1);
 		put_record(&o, names[i].owner, "TXT");
 		conf.sync_zones = (struct zone_set){&zone, 1};
-		check_row_int(
-		    names[i].owner, check(&o, &client, &m), names[i].cause);
+		check_row_int(names[i].owner, check(&o, &client, &m),
+		    names[i].cause);
 		conf.sync_zones.count = 0;
-		check_row_int(
-		    names[i].owner, check(&o, &client, &m), STAT_NO_CAUSE);
+		check_row_int(names[i].owner, check(&o, &client, &m),
+		    STAT_NO_CAUSE);
 	}
 }
 
@@ -277,11 +277,11 @@ test_unchecked_rdata_needs_a_listed_type(void **state)
 	for (i = 0; i < NELEM(cases); i++) {
 		read_settings(&(struct row){.types = cases[i].types}, &client);
 		begin(&out, cases[i].section == MSG_UPDATE);
-		build_patch(
-		    wire, PRCOUNT_OFFSET, cases[i].section == MSG_PREREQ);
+		build_patch(wire, PRCOUNT_OFFSET,
+		    cases[i].section == MSG_PREREQ);
 		put_in_class(&out, HOST, cases[i].type, cases[i].class);
-		check_row_int(
-		    cases[i].type, check(&out, &client, &req), cases[i].cause);
+		check_row_int(cases[i].type, check(&out, &client, &req),
+		    cases[i].cause);
 	}
 }
 

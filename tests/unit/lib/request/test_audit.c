@@ -132,8 +132,8 @@ check_parts(void)
 		const char *end = lines[i] + strlen(lines[i]) - 9;
 
 		snprintf(start, sizeof(start), START " part=%zu ", i + 1);
-		assert_int_equal(
-		    strncmp(lines[i], start, strlen(start)) == 0, i > 0);
+		assert_int_equal(strncmp(lines[i], start, strlen(start)) == 0,
+		    i > 0);
 		assert_int_equal(strcmp(end, " more=yes") == 0, i + 1 < nlines);
 	}
 }
@@ -228,8 +228,8 @@ test_size_is_within_its_bound(void **state)
 		a.emit = count_line;
 		a.arg = &size;
 		audit_record(&a, UINT16_MAX, &rr);
-		assert_true(
-		    rd_at_end(&r) && size <= audit_bound_size(&a, records));
+		assert_true(rd_at_end(&r) &&
+			    size <= audit_bound_size(&a, records));
 	}
 }
 

@@ -159,12 +159,12 @@ test_forwarded_query_is_rebuilt(void **state)
 	size_t len;
 
 	(void)state;
-	build_hex(
-	    &o, "beef0100 0001000000000001" QUESTION OPT("1000", "00008000"));
+	build_hex(&o,
+	    "beef0100 0001000000000001" QUESTION OPT("1000", "00008000"));
 	build_request(&req, wire, o.len);
 	memset(wire, 0xff, sizeof(wire));
-	build_hex(
-	    &w, ID "0000 0001000000000001" QUESTION OPT("04d0", "00008000"));
+	build_hex(&w,
+	    ID "0000 0001000000000001" QUESTION OPT("04d0", "00008000"));
 	build_sign(&w, &spec, NULL, &mac);
 	len = forward_write(&req, &client.tsig, hmac, &forward, got);
 	check_row_octets("forwarded query", got, len, want, w.len);

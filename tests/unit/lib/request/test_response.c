@@ -139,11 +139,11 @@ test_macs_match_vectors(void **state)
 
 		load_hex(&a, GOLDEN, &s, (uint8_t)vectors[i].mac_len);
 		check_mac(row, a.data, a.len, vectors[i].request);
-		len = response_write(
-		    &a.req, &good, a.hmac, BUILD_NOW + 1, 512, wire);
+		len = response_write(&a.req, &good, a.hmac, BUILD_NOW + 1, 512,
+		    wire);
 		check_mac(row, wire, len, vectors[i].response);
-		len = response_write(
-		    &a.req, &late, a.hmac, BUILD_NOW + 1000, 512, wire);
+		len = response_write(&a.req, &late, a.hmac, BUILD_NOW + 1000,
+		    512, wire);
 		check_mac(row, wire, len, vectors[i].badtime);
 		hmac_free(a.hmac);
 	}
@@ -192,8 +192,8 @@ test_mac_length_follows_request_and_key(void **state)
 		build_hex(&want, "beefa800 0001000000000000" ZONE);
 		s.mac_len = (int)mac_lens[i].response_mac_len;
 		build_sign(&want, &s, &a.req.request_mac, &mac);
-		check_row_octets(
-		    mac_lens[i].name, got, len, want.data, want.len);
+		check_row_octets(mac_lens[i].name, got, len, want.data,
+		    want.len);
 		hmac_free(a.hmac);
 	}
 }
@@ -285,8 +285,8 @@ check_limit(struct fixture *a, const struct response *r, size_t limit)
 		got),
 	    len);
 	check_row_int(row, msg_parse(got, len, &m), MSG_OK);
-	check_row_int(
-	    row, m.flags, is_truncated ? 0xaa00 : 0xa800 | (r->rcode & 0xf));
+	check_row_int(row, m.flags,
+	    is_truncated ? 0xaa00 : 0xa800 | (r->rcode & 0xf));
 	check_row_int(row, m.has_zone, has_zone);
 	check_row_int(row, m.opt.is_present, opt != 0 && !is_truncated);
 	check_row_int(row, m.tsig_start != 0, tsig != 0);
@@ -353,15 +353,15 @@ test_limit_prevents_amplification(void **state)
 
 		req.msg.opt.is_present = rows[i].udp_size != 0;
 		req.msg.opt.udp_size = (uint16_t)rows[i].udp_size;
-		check_row_int(
-		    rows[i].name, response_limit(&req, &r), rows[i].limit);
+		check_row_int(rows[i].name, response_limit(&req, &r),
+		    rows[i].limit);
 	}
 }
 
 /* Builds a request whose zone and key names are 255 octets each. */
 static void
-load_long_names(
-    struct fixture *a, const char *alg, bool has_opt, const char *alg_hex)
+load_long_names(struct fixture *a, const char *alg, bool has_opt,
+    const char *alg_hex)
 {
 	uint8_t wire[1024];
 	struct build_out o = {wire, 0};
@@ -422,8 +422,8 @@ test_long_zone_is_omitted_to_fit(void **state)
  * record is omitted if it exceeds the size limit.
  */
 static void
-check_long_algorithm(
-    const char *row, struct fixture *a, size_t want, bool has_zone)
+check_long_algorithm(const char *row, struct fixture *a, size_t want,
+    bool has_zone)
 {
 	static const struct response r = {.rcode = RCODE_NOTAUTH,
 	    .sign = RESPONSE_UNSIGNED,
@@ -434,8 +434,8 @@ check_long_algorithm(
 	struct msg m;
 	size_t len;
 
-	len = response_write(
-	    &a->req, &r, NULL, BUILD_NOW, response_limit(&a->req, &r), got);
+	len = response_write(&a->req, &r, NULL, BUILD_NOW,
+	    response_limit(&a->req, &r), got);
 	check_row_int(row, len, want);
 	check_row_int(row, msg_parse(got, len, &m), MSG_OK);
 	check_row_int(row, m.flags, 0xa809);

@@ -50,8 +50,8 @@ test_point_aggregates_samples(void **state)
 	add_responses(5, 1000);
 	history_sample(&history, INTERVAL_S, 1, responses);
 	assert_int_equal(hour(LAST)->responses, 5);
-	assert_int_equal(
-	    history_point(&history, HISTORY_DAY, LAST)->responses, 45);
+	assert_int_equal(history_point(&history, HISTORY_DAY, LAST)->responses,
+	    45);
 	/* The counters of a re-added target restart at 0. */
 	memset(responses, 0, sizeof(responses));
 	history_sample(&history, INTERVAL_S + 10, 1, responses);

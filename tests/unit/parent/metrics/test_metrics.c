@@ -259,18 +259,18 @@ test_text_omits_zero_counters(void **state)
 	sum->targets[1].count[TSTAT_SENT_TCP] = 3;
 	sum->keys[1].count[KSTAT_BAD_SIG] = 7;
 	text = render(metrics_text, b, sum);
-	check_contains(
-	    text, "version                                      1.2.3\n");
-	check_contains(
-	    text, "\naccepted                                     12\n");
-	check_contains(
-	    text, "\nresponses REFUSED                            4\n");
-	check_contains(
-	    text, " 100, mean 0.010000, p50 <= 0.0002, p99 <= 0.005\n");
-	check_contains(
-	    text, "\ntarget t1\n    sent_tcp                       ");
-	check_contains(
-	    text, "\nkey k00001.\n    bad_sig                         ");
+	check_contains(text,
+	    "version                                      1.2.3\n");
+	check_contains(text,
+	    "\naccepted                                     12\n");
+	check_contains(text,
+	    "\nresponses REFUSED                            4\n");
+	check_contains(text,
+	    " 100, mean 0.010000, p50 <= 0.0002, p99 <= 0.005\n");
+	check_contains(text,
+	    "\ntarget t1\n    sent_tcp                       ");
+	check_contains(text,
+	    "\nkey k00001.\n    bad_sig                         ");
 	check_omits(text, "t0");
 	check_omits(text, "k00000.");
 	check_omits(text, "k00002.");

@@ -241,6 +241,6 @@ main(void)
 	    cmocka_unit_test(test_healthy_page_shows_no_fault),
 	};
 
-	return cmocka_run_group_tests_name(
-	    "status", tests, run_daemon, stop_daemon);
+	return cmocka_run_group_tests_name("status", tests, run_daemon,
+	    stop_daemon);
 }

@@ -22,8 +22,8 @@ struct site {
 
 /* Simulates 24 hours of updates, with a peak in the middle. */
 static void
-fill_history(
-    struct site *site, struct history *history, unsigned phase, uint8_t state)
+fill_history(struct site *site, struct history *history, unsigned phase,
+    uint8_t state)
 {
 	uint64_t responses[RESPONSES_COUNT] = {0}, at;
 	unsigned i, n, seed = phase;
@@ -84,8 +84,8 @@ site_new(void)
 	for (i = 0; i < conf->ntargets; i++) {
 		struct target_health *t = &site->supervisor.health.targets[i];
 
-		snprintf(
-		    conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu", i + 1);
+		snprintf(conf->targets[i].name, CONF_NAME_MAX, "pdns-%zu",
+		    i + 1);
 		assert_true(addr_parse(i == 0 ? "192.0.2.11" : "[2001:db8::12]",
 		    53, &conf->targets[i].addr));
 		fill_history(site, &t->history, (unsigned)i + 1, TARGET_UP);

@@ -180,8 +180,8 @@ build_site(void)
 }
 
 static struct zone_health *
-add_zone(
-    struct child *owner, const char *name, uint32_t targets, uint32_t absent)
+add_zone(struct child *owner, const char *name, uint32_t targets,
+    uint32_t absent)
 {
 	struct zone_health *zone = &owner->zones.zones[owner->zones.count++];
 

@@ -211,8 +211,8 @@ test_repair_of_a_name(void **state)
 		x.diff.markers[STALE] = *rows[i].marker;
 		repair_host(rows[i].has, rows[i].wanted, rows[i].planned);
 		if (strcmp(x.sent.text, rows[i].sent) != 0)
-			fail_msg(
-			    "row \"%s\": sent %s", rows[i].name, x.sent.text);
+			fail_msg("row \"%s\": sent %s", rows[i].name,
+			    x.sent.text);
 		check_row(rows[i].name, stamp_is(&x.stamp, rows[i].stamp));
 		check_row_int(rows[i].name, x.nremovals, rows[i].nremovals);
 		check_row_int(rows[i].name, x.repair.noverlapped, 0);
@@ -233,8 +233,8 @@ repair_three_names(const char *wanted)
 		for (name.data[1] = '1'; name.data[1] <= '3'; name.data[1]++) {
 			transfer_rr(&x.diff, STALE, rr_of(&name, "a1"));
 			if (wanted != NULL)
-				transfer_rr(
-				    &x.diff, HOLDER, rr_of(&name, wanted));
+				transfer_rr(&x.diff, HOLDER,
+				    rr_of(&name, wanted));
 		}
 		if (transfer == 0)
 			assert_true(diff_end_first(&x.diff, x.session.targets));
@@ -264,8 +264,8 @@ test_failed_batch(void **state)
 		set_up(rows[i].script);
 		repair_three_names(NULL);
 		check_row_int(rows[i].name, x.nmessages, rows[i].nmessages);
-		check_row_int(
-		    rows[i].name, x.repair.nwritten, rows[i].nwritten);
+		check_row_int(rows[i].name, x.repair.nwritten,
+		    rows[i].nwritten);
 		check_row_int(rows[i].name, x.nremovals, rows[i].nremovals);
 		check_row_int(rows[i].name, x.repair.nrefused, 0);
 	}
@@ -363,8 +363,8 @@ test_truncated_soa_is_not_written(void **state)
 
 	(void)state;
 	set_up("");
-	assert_int_equal(
-	    repair_serial(&x.session, STALE, &soa, 1), RCODE_FORMERR);
+	assert_int_equal(repair_serial(&x.session, STALE, &soa, 1),
+	    RCODE_FORMERR);
 }
 
 /* Each name needs three messages. The second batch has two names. */

@@ -43,8 +43,8 @@ test_persistent_differences_are_found(void **state)
 		}
 		assert_true(diff_end_first(&d, 3));
 		check_row_int(rows[i].name, d.count, rows[i].count);
-		check_row_int(
-		    rows[i].name, d.nnames[0], 1 + (*rows[i].first[0] != '\0'));
+		check_row_int(rows[i].name, d.nnames[0],
+		    1 + (*rows[i].first[0] != '\0'));
 		check_row_int(rows[i].name, d.nowners[0], d.nnames[0]);
 		for (t = 0; d.count > 0 && t < 2; t++) {
 			transfer_rr(&d, t, rr_of(&sync_zone, "a1"));
@@ -108,8 +108,8 @@ test_apex_ns_and_metadata_are_special(void **state)
 			transfer_rr(&d, t, rr);
 		assert_true(diff_end_first(&d, 3));
 		check_row_int(rows[i].owner, d.count, rows[i].count);
-		check_row_int(
-		    rows[i].owner, d.bad_markers, rows[i].bad_markers);
+		check_row_int(rows[i].owner, d.bad_markers,
+		    rows[i].bad_markers);
 		diff_free(&d);
 	}
 }
@@ -151,8 +151,8 @@ test_expired_stamps_are_listed(void **state)
 	assert_int_equal(d.nexpired[0], DIFF_EXPIRED_MAX);
 	assert_int_equal(d.nexpired[1], 0);
 	assert_true(stamp_is(&d.expired[0]->stamp, "a20"));
-	assert_memory_equal(
-	    &d.expired[0]->hash, rr.owner.data + 1, sizeof(struct name_hash));
+	assert_memory_equal(&d.expired[0]->hash, rr.owner.data + 1,
+	    sizeof(struct name_hash));
 	diff_free(&d);
 }
 

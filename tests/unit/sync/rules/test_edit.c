@@ -302,8 +302,8 @@ begin_with_deletions(struct edit_state *e, unsigned nnames, unsigned ndeleted,
 				transfer_rr(&d, 0, stamp_rr(&name, stamp));
 			transfer_rr(&d, 1, rr_of(&name, "a1"));
 			if (i < ndeleted && other_stamp != NULL)
-				transfer_rr(
-				    &d, 1, stamp_rr(&name, other_stamp));
+				transfer_rr(&d, 1,
+				    stamp_rr(&name, other_stamp));
 		}
 		if (transfer == 0)
 			assert_true(diff_end_first(&d, view.read));
@@ -348,8 +348,8 @@ test_mass_deletion(void **state)
 	for (row = rows; row < rows + NELEM(rows); row++) {
 		struct passes p = {.source = SOURCE};
 
-		begin_with_deletions(
-		    &p.edits, row->nnames, row->ndeleted, row->stamp, NULL);
+		begin_with_deletions(&p.edits, row->nnames, row->ndeleted,
+		    row->stamp, NULL);
 		check_row_int(row->name, p.edits.right, row->right);
 		for (i = 0; row->right != RIGHT_HELD && i < NELEM(after); i++)
 			check_step(&p, &after[i]);
@@ -417,10 +417,10 @@ test_target_is_behind_on_an_edit(void **state)
 
 	(void)state;
 	plan_pass(&p, copies);
-	assert_int_equal(
-	    plan_result(&p.plan, SOURCE, p.diff.markers, true), SYNC_IN_SYNC);
-	assert_int_equal(
-	    plan_result(&p.plan, 1, &p.diff.markers[1], true), SYNC_BEHIND);
+	assert_int_equal(plan_result(&p.plan, SOURCE, p.diff.markers, true),
+	    SYNC_IN_SYNC);
+	assert_int_equal(plan_result(&p.plan, 1, &p.diff.markers[1], true),
+	    SYNC_BEHIND);
 	free_passes(&p);
 }
 
@@ -437,8 +437,8 @@ test_restored_source_is_not_uninterrupted(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
 		plan_pass(&p, rows[i]);
-		assert_false(
-		    targets_contain(plan_uninterrupted(&p.plan), SOURCE));
+		assert_false(targets_contain(plan_uninterrupted(&p.plan),
+		    SOURCE));
 	}
 	free_passes(&p);
 }

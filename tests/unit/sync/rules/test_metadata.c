@@ -24,8 +24,8 @@ test_owner_of_stamp(void **state)
 	(void)state;
 	assert_true(metadata_hash(&name, &hash));
 	owner = metadata_owner(&sync_zone, &hash);
-	assert_string_equal(
-	    name_text(&owner, text), HASH "._ddns-mux.example.test.");
+	assert_string_equal(name_text(&owner, text),
+	    HASH "._ddns-mux.example.test.");
 	assert_true(metadata_parse_owner(&owner, &sync_zone, &parsed));
 	assert_memory_equal(&parsed, &hash, sizeof(hash));
 
@@ -90,8 +90,8 @@ test_largest_stamps_fit(void **state)
 		struct stamp s = stamp_of("*1"), parsed;
 
 		for (i = 0; i < STAMP_TYPES_MAX - 1; i++)
-			assert_true(version_raise(
-			    &s, (uint16_t)(0xff00 + i), 2 + i * step));
+			assert_true(version_raise(&s, (uint16_t)(0xff00 + i),
+			    2 + i * step));
 		assert_true(metadata_parse_stamp(
 		    metadata_rr(&sync_host, &s, NULL).rdata, &parsed));
 		assert_true(version_stamps_equal(&s, &parsed));
@@ -166,8 +166,8 @@ test_guards_and_writes_follow_rfc2136(void **state)
 	builder_init(&b, buf, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
 	metadata_add_marker(&b, MSG_PREREQ, &sync_zone, &(struct marker){0});
 	for (section = MSG_PREREQ; section <= MSG_UPDATE; section++) {
-		metadata_add_marker(
-		    &b, section, &sync_zone, &(struct marker){.lineage = 7});
+		metadata_add_marker(&b, section, &sync_zone,
+		    &(struct marker){.lineage = 7});
 		metadata_add_stamp(&b, section, &sync_zone, &hash, &none);
 		metadata_add_stamp(&b, section, &sync_zone, &hash, &s);
 	}

@@ -35,8 +35,8 @@ test_siphash_matches_vectors(void **state)
 		data[i] = (uint8_t)i;
 	for (i = 0; i < NELEM(vectors); i++) {
 		copy = octets_dup(data, vectors[i].len);
-		assert_true(
-		    siphash(key, copy, vectors[i].len) == vectors[i].hash);
+		assert_true(siphash(key, copy, vectors[i].len) ==
+			    vectors[i].hash);
 		free(copy);
 	}
 }

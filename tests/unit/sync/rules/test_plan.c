@@ -65,8 +65,8 @@ test_classification(void **state)
 		check_row_int(row->name, p.known.purged, row->floor);
 		check_row(row->name, p.is_comparable != row->is_incomparable);
 		if (row->is_incomparable)
-			check_row(
-			    row->name, !plan_is_conclusive(&p, p.targets));
+			check_row(row->name,
+			    !plan_is_conclusive(&p, p.targets));
 	}
 }
 
@@ -292,8 +292,8 @@ test_records_get_a_version_when_their_pin_ends(void **state)
 		plan_pass(&p, row->copies);
 		check_row(row->name,
 		    stamp_is(&p.diff.names->repair.stamp, row->stamp));
-		check_row_int(
-		    row->name, p.diff.names->repair.targets, row->repaired);
+		check_row_int(row->name, p.diff.names->repair.targets,
+		    row->repaired);
 		free_passes(&p);
 	}
 }
@@ -350,8 +350,8 @@ test_versions_of_refused_rrsets(void **state)
 		plan_pass(&p, row->copies);
 		n = p.diff.names;
 		n->repair.refused = 2;
-		check_row_int(
-		    row->name, plan_versions(&p.plan, &p.diff), row->written);
+		check_row_int(row->name, plan_versions(&p.plan, &p.diff),
+		    row->written);
 		check_row(row->name,
 		    row->written == 0 || stamp_is(&n->raise.stamp, row->stamp));
 		free_passes(&p);
@@ -463,8 +463,8 @@ test_fill_needs_a_current_copy(void **state)
 
 	(void)state;
 	plan_pass(&p, copies);
-	assert_int_equal(
-	    plan_markers(&p.plan, p.diff.markers, 0, 0).targets, TARGETS_EMPTY);
+	assert_int_equal(plan_markers(&p.plan, p.diff.markers, 0, 0).targets,
+	    TARGETS_EMPTY);
 	free_passes(&p);
 }
 

@@ -227,11 +227,11 @@ transfer_risk_row(struct diff *diff, const struct risk_row *row)
 		if (i >= row->nmissing)
 			transfer_rr(diff, SOURCE, rr_of(&name, "a1"));
 		else if (row->source_record != NULL)
-			transfer_rr(
-			    diff, SOURCE, rr_of(&name, row->source_record));
+			transfer_rr(diff, SOURCE,
+			    rr_of(&name, row->source_record));
 		else if (row->source_stamp != NULL)
-			transfer_rr(
-			    diff, SOURCE, stamp_rr(&name, row->source_stamp));
+			transfer_rr(diff, SOURCE,
+			    stamp_rr(&name, row->source_stamp));
 		else if (row->other_stamp != NULL)
 			transfer_rr(diff, 0, stamp_rr(&name, row->other_stamp));
 	}
@@ -259,8 +259,8 @@ test_large_deletions_are_a_risk(void **state)
 		reconcile_markers(&plan, &diff);
 		for (i = 0; i < diff.count; i++)
 			reconcile_name(&plan, &diff, &diff.names[i], NOW_MS, 0);
-		check_row_int(
-		    row->name, reconcile_find_risk(&plan, &diff), row->risk);
+		check_row_int(row->name, reconcile_find_risk(&plan, &diff),
+		    row->risk);
 		check_row_int(row->name, plan.nlost[0], row->nlost);
 		diff_free(&diff);
 	}

@@ -61,8 +61,8 @@ respond(size_t target, struct txn_name *n, struct rr rr)
 	struct msg m;
 
 	txn_build_query(&x, n, buf, &query);
-	builder_init(
-	    &b, buf, OPCODE_QUERY, &query.msg.zone, query.msg.zone_type);
+	builder_init(&b, buf, OPCODE_QUERY, &query.msg.zone,
+	    query.msg.zone_type);
 	wr_patch_u16(&b.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
 	if (!rd_at_end(&rr.rdata))
 		builder_add(&b, MSG_PREREQ, &rr);
@@ -308,12 +308,12 @@ test_step_after_a_read(void **state)
 		set_outcomes(x.dry_runs, rows[i].dry_runs);
 		step = txn_after_read(&x, &rows[i].view);
 		check_row_int(rows[i].name, step.action, rows[i].step.action);
-		check_row_int(
-		    rows[i].name, step.suspects, rows[i].step.suspects);
-		check_row_int(
-		    rows[i].name, step.recipients, rows[i].step.recipients);
-		check_row_int(
-		    rows[i].name, step.rejecting, rows[i].step.rejecting);
+		check_row_int(rows[i].name, step.suspects,
+		    rows[i].step.suspects);
+		check_row_int(rows[i].name, step.recipients,
+		    rows[i].step.recipients);
+		check_row_int(rows[i].name, step.rejecting,
+		    rows[i].step.rejecting);
 	}
 }
 
@@ -331,10 +331,10 @@ test_rejection_stands_unless_guards_fail(void **state)
 		x.suspects = 1;
 		txn_begin_read(&x);
 		txn_store_dry_run(&x, 0, &guards[i]);
-		assert_int_equal(
-		    x.dry_runs[0].class, guards[i].class == OUTCOME_PREREQUISITE
-					     ? OUTCOME_PENDING
-					     : OUTCOME_PREREQUISITE);
+		assert_int_equal(x.dry_runs[0].class,
+		    guards[i].class == OUTCOME_PREREQUISITE
+			? OUTCOME_PENDING
+			: OUTCOME_PREREQUISITE);
 		assert_int_equal(x.dry_runs[1].class, OUTCOME_PENDING);
 	}
 }
@@ -374,8 +374,8 @@ test_dry_run_is_ignored_if_queries_are_cached(void **state)
 	begin();
 	assert_int_equal(read_with_dry_runs(&current, "+n").action, TXN_READ);
 	assert_int_equal(read_with_dry_runs(&current, "n+").action, TXN_READ);
-	assert_int_equal(
-	    read_with_dry_runs(&current, "+n").action, TXN_REJECTED);
+	assert_int_equal(read_with_dry_runs(&current, "+n").action,
+	    TXN_REJECTED);
 }
 
 /* The second target has a pin. */
@@ -428,8 +428,8 @@ test_rejection_stands_if_the_marker_has_changed(void **state)
 	assert_int_equal(read_with_dry_runs(&current, "y+").action, TXN_READ);
 	assert_int_equal(read_with_dry_runs(&current, "n+").action, TXN_READ);
 	assert_int_equal(read_with_dry_runs(&changed, "y+").action, TXN_READ);
-	assert_int_equal(
-	    read_with_dry_runs(&changed, "++").action, TXN_REJECTED);
+	assert_int_equal(read_with_dry_runs(&changed, "++").action,
+	    TXN_REJECTED);
 }
 
 static void
@@ -538,9 +538,9 @@ test_types_that_get_the_version(void **state)
 		txn_find_holders(&x, 1, 3, &current);
 		check_row_int(rows[i].name, txn_choose_version(&x, 1, 0),
 		    rows[i].after != NULL);
-		check_row(
-		    rows[i].name, rows[i].after == NULL ||
-				      stamp_is(&names->stamp, rows[i].after));
+		check_row(rows[i].name,
+		    rows[i].after == NULL ||
+			stamp_is(&names->stamp, rows[i].after));
 		txn_find_holders(&x, 1, 3, &current);
 		check_row_int(rows[i].name, x.applied, 0);
 	}
@@ -589,20 +589,20 @@ test_guards_are_the_stored_metadata(void **state)
 	builder_add(&b, MSG_PREREQ, &rr);
 	assert_int_equal(txn_count_requests(&x), txn_count_queries(&x) + 1);
 	assert_true(txn_build_dry_run(&x, 1, buf, &update));
-	check_row_octets(
-	    "dry run", buf, update.len, expected, builder_end(&b, &m));
+	check_row_octets("dry run", buf, update.len, expected,
+	    builder_end(&b, &m));
 
 	builder_init(&b, expected, OPCODE_UPDATE, &sync_zone, TYPE_SOA);
 	metadata_add_marker(&b, MSG_PREREQ, &sync_zone, &current);
-	metadata_add_stamp(
-	    &b, MSG_PREREQ, &sync_zone, &names[1].hash, &stored[1][1]);
+	metadata_add_stamp(&b, MSG_PREREQ, &sync_zone, &names[1].hash,
+	    &stored[1][1]);
 	metadata_add_stamp(&b, MSG_PREREQ, &sync_zone, &names->hash, &old);
 	builder_add(&b, MSG_PREREQ, &rr);
 	builder_add(&b, MSG_UPDATE, &rr);
 	metadata_add_stamp(&b, MSG_UPDATE, &sync_zone, &names->hash, &new);
 	assert_true(txn_build_update(&x, 1, buf, &update));
-	check_row_octets(
-	    "update", buf, update.len, expected, builder_end(&b, &m));
+	check_row_octets("update", buf, update.len, expected,
+	    builder_end(&b, &m));
 }
 
 /* Each name has an A and a DHCID record, and a stamp of its own version. */

@@ -11,12 +11,12 @@ static void
 test_next_is_above_clock_and_seen(void **state)
 {
 	(void)state;
-	assert_int_equal(
-	    version_next(9, VERSION_OF_MS(5), 4), VERSION_OF_MS(9) + 4);
-	assert_int_equal(
-	    version_next(9, VERSION_OF_MS(9) + 7, 3), VERSION_OF_MS(10) + 2);
-	assert_int_equal(
-	    version_next(2, VERSION_OF_MS(9), 0), VERSION_OF_MS(10));
+	assert_int_equal(version_next(9, VERSION_OF_MS(5), 4),
+	    VERSION_OF_MS(9) + 4);
+	assert_int_equal(version_next(9, VERSION_OF_MS(9) + 7, 3),
+	    VERSION_OF_MS(10) + 2);
+	assert_int_equal(version_next(2, VERSION_OF_MS(9), 0),
+	    VERSION_OF_MS(10));
 	assert_int_equal(version_next(8, 0, UINT32_MAX), VERSION_OF_MS(9) - 2);
 	assert_true(version_after(6) == 8 && version_after(7) == 8);
 	assert_int_equal(version_next_edit(0x12344), 0x1ffff);
@@ -69,8 +69,8 @@ test_equality_covers_all_fields(void **state)
 	size_t i;
 
 	(void)state;
-	assert_false(
-	    stamp_is(&s, "a6") || stamp_is(&s, "t5") || stamp_is(&s, "a5 *1"));
+	assert_false(stamp_is(&s, "a6") || stamp_is(&s, "t5") ||
+		     stamp_is(&s, "a5 *1"));
 	for (i = 0; i < NELEM(others); i++)
 		assert_false(marker_equal(&none, &others[i]));
 }
@@ -127,8 +127,8 @@ test_maximum_of_markers(void **state)
 		for (first = 0; first < 2; first++) {
 			if (!marker_max(m + first, 3, &top))
 				top = (struct marker){0};
-			check_row(
-			    rows[i].name, marker_equal(&top, &rows[i].top));
+			check_row(rows[i].name,
+			    marker_equal(&top, &rows[i].top));
 		}
 	}
 }
@@ -174,8 +174,8 @@ test_checkpoint_advances_markers(void **state)
 
 	(void)state;
 	for (i = 0; i < NELEM(rows); i++) {
-		struct marker next = marker_checkpoint(
-		    rows[i].markers, 3, UINT64_C(10) * SYNC_KEEP_MS, 0);
+		struct marker next = marker_checkpoint(rows[i].markers, 3,
+		    UINT64_C(10) * SYNC_KEEP_MS, 0);
 
 		check_row(rows[i].name, marker_equal(&next, &rows[i].next));
 	}

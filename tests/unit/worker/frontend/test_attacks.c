@@ -174,8 +174,8 @@ alg_of_key(const struct fixture *f, const struct tsig_spec *s,
 
 /* Returns the expected result, with checks in the order of RFC 8945 5.2. */
 static struct want
-expect(
-    const struct fixture *f, const struct tsig_spec *s, const struct mac *mac)
+expect(const struct fixture *f, const struct tsig_spec *s,
+    const struct mac *mac)
 {
 	static const struct want bad_key = UNSIGNED_ERROR(BAD_KEY, BADKEY);
 	static const struct want bad_form =
@@ -255,8 +255,8 @@ check_time(struct fixture *f, uint64_t now, uint64_t then, unsigned fudge)
 	snprintf(row, sizeof(row), "%llu at %llu fudge %u",
 	    (unsigned long long)then, (unsigned long long)now, fudge);
 	decide(&v, o.data, o.len, &d);
-	check_row_int(
-	    row, d.action == ACTION_UPDATE, off >= -limit && off <= limit);
+	check_row_int(row, d.action == ACTION_UPDATE,
+	    off >= -limit && off <= limit);
 	check_row_int(row, d.response.sign, RESPONSE_SIGNED);
 }
 
@@ -343,8 +343,8 @@ test_mutated_request_is_rejected(void **state)
 		decide(&v, wire, o.len, &d);
 		wire[i / 8] ^= (uint8_t)(1u << i % 8);
 		check_row_int(row, d.action == ACTION_UPDATE, is_harmless);
-		check_row_int(
-		    row, d.response.sign == RESPONSE_SIGNED, is_harmless);
+		check_row_int(row, d.response.sign == RESPONSE_SIGNED,
+		    is_harmless);
 	}
 	for (i = 0; i < o.len; i++) {
 		snprintf(row, sizeof(row), "truncated to %zu", i);

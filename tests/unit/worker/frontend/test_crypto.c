@@ -157,8 +157,8 @@ test_update_is_not_forwarded(void **state)
 {
 	(void)state;
 	is_failing = true;
-	assert_int_equal(
-	    forward_write(&w.req, &w.client.tsig, w.hmac, &w.forward, w.sent),
+	assert_int_equal(forward_write(&w.req, &w.client.tsig, w.hmac,
+			     &w.forward, w.sent),
 	    0);
 }
 
@@ -186,29 +186,30 @@ test_signed_response_is_not_sent(void **state)
 	uint8_t wire[RESPONSE_LEN_MAX];
 
 	(void)state;
-	assert_true(response_write(
-			&w.req, &response, w.hmac, BUILD_NOW, 512, wire) > 0);
+	assert_true(response_write(&w.req, &response, w.hmac, BUILD_NOW, 512,
+			wire) > 0);
 	is_failing = true;
-	assert_int_equal(
-	    response_write(&w.req, &response, w.hmac, BUILD_NOW, 512, wire), 0);
+	assert_int_equal(response_write(&w.req, &response, w.hmac, BUILD_NOW,
+			     512, wire),
+	    0);
 	/* A response without TSIG needs no HMAC. */
 	response.sign = RESPONSE_WITHOUT_TSIG;
-	assert_true(
-	    response_write(&w.req, &response, NULL, BUILD_NOW, 512, wire) > 0);
+	assert_true(response_write(&w.req, &response, NULL, BUILD_NOW, 512,
+			wire) > 0);
 }
 
 int
 main(void)
 {
 	static const struct CMUnitTest tests[] = {
-	    cmocka_unit_test_setup_teardown(
-		test_request_is_dropped, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(
-		test_update_is_not_forwarded, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(
-		test_target_response_fails, set_up, tear_down),
-	    cmocka_unit_test_setup_teardown(
-		test_signed_response_is_not_sent, set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_request_is_dropped, set_up,
+		tear_down),
+	    cmocka_unit_test_setup_teardown(test_update_is_not_forwarded,
+		set_up, tear_down),
+	    cmocka_unit_test_setup_teardown(test_target_response_fails, set_up,
+		tear_down),
+	    cmocka_unit_test_setup_teardown(test_signed_response_is_not_sent,
+		set_up, tear_down),
 	};
 
 	return cmocka_run_group_tests_name("crypto", tests, NULL, NULL);

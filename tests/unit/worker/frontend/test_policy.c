@@ -24,8 +24,8 @@ verify(struct fixture *f, const char *row, const struct build_out *o)
 		struct addr from;
 
 		parse_from(NULL, &from);
-		result[tcp].action = verify_message(
-		    &v, &from, &req, &response, &result[tcp].cause);
+		result[tcp].action = verify_message(&v, &from, &req, &response,
+		    &result[tcp].cause);
 		result[tcp].rcode = response.rcode;
 		if (result[tcp].action == ACTION_RESPOND)
 			check_row_int(row, response.sign, RESPONSE_SIGNED);

@@ -20,8 +20,8 @@ source_of(const char *text)
 
 /* Makes count requests, and returns how many are allowed. */
 static unsigned
-count_allowed(
-    const char *source, unsigned per_second, unsigned count, uint64_t now_us)
+count_allowed(const char *source, unsigned per_second, unsigned count,
+    uint64_t now_us)
 {
 	struct addr a = source_of(source);
 	unsigned n = 0;

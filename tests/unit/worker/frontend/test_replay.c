@@ -127,26 +127,26 @@ test_retransmission_differs_from_replay(void **state)
 	tcp.is_tcp = true;
 	assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_NEW);
 	assert_int_equal(check(&c, &req, CLIENT, NOW), REPLAY_IGNORE);
-	assert_int_equal(
-	    check(&c, &req, "192.0.2.1:1025", NOW), REPLAY_WRONG_SOURCE);
-	assert_int_equal(
-	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &req, "192.0.2.1:1025", NOW),
+	    REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &req, "192.0.2.2:1024", NOW),
+	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(check(&c, &tcp, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	replay_store_no_response(&c.replay, &req, NOW);
-	assert_int_equal(
-	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &req, "192.0.2.2:1024", NOW),
+	    REPLAY_WRONG_SOURCE);
 	/* After the retry interval, a duplicate counts as a replay. */
 	assert_int_equal(check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S + 1),
 	    REPLAY_WRONG_SOURCE);
-	assert_int_equal(
-	    check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S), REPLAY_NEW);
+	assert_int_equal(check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S),
+	    REPLAY_NEW);
 	replay_store_response(&c.replay, &req, RCODE_YXDOMAIN, NOW + 2);
 	assert_int_equal(replay_check(&c.replay, &req, &client, NOW + 300, &e),
 	    REPLAY_RESEND);
 	assert_int_equal(e->rcode, RCODE_YXDOMAIN);
 	assert_int_equal(e->ended_s, NOW + 2);
-	assert_int_equal(
-	    check(&c, &req, "192.0.2.2:1024", NOW), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&c, &req, "192.0.2.2:1024", NOW),
+	    REPLAY_WRONG_SOURCE);
 }
 
 /* A replay is detected by another worker, and by a restarted one. */
@@ -163,8 +163,8 @@ test_replay_is_detected_across_workers(void **state)
 	assert_int_equal(check(&a, &req, CLIENT, NOW), REPLAY_NEW);
 	assert_int_equal(check(&b, &req, CLIENT, NOW), REPLAY_WRONG_SOURCE);
 	set_up(&a);
-	assert_int_equal(
-	    check(&a, &req, CLIENT, NOW + 300), REPLAY_WRONG_SOURCE);
+	assert_int_equal(check(&a, &req, CLIENT, NOW + 300),
+	    REPLAY_WRONG_SOURCE);
 	/* A different request is still accepted. */
 	req = message(2, NOW);
 	assert_int_equal(check(&b, &req, CLIENT, NOW), REPLAY_NEW);
@@ -188,8 +188,8 @@ test_collision_is_not_a_replay(void **state)
 	for (i = 0; i < NELEM(req); i++)
 		assert_int_equal(check(&a, &req[i], CLIENT, NOW), REPLAY_NEW);
 	for (i = 0; i < NELEM(req); i++)
-		assert_int_equal(
-		    check(&b, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
+		assert_int_equal(check(&b, &req[i], CLIENT, NOW),
+		    REPLAY_WRONG_SOURCE);
 }
 
 /* Storing the result of an evicted request does not recreate its entry. */
@@ -240,10 +240,10 @@ test_evicted_request_is_rejected(void **state)
 		assert_int_equal(check(&c, &req[i], CLIENT, NOW), REPLAY_NEW);
 	}
 	for (i = 1; i <= REPLAY_WAYS; i++) {
-		assert_int_equal(
-		    check(&c, &req[i], CLIENT, NOW), REPLAY_IGNORE);
-		assert_int_equal(
-		    check(&other, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
+		assert_int_equal(check(&c, &req[i], CLIENT, NOW),
+		    REPLAY_IGNORE);
+		assert_int_equal(check(&other, &req[i], CLIENT, NOW),
+		    REPLAY_WRONG_SOURCE);
 	}
 	assert_int_equal(check(&other, &req[0], CLIENT, NOW), REPLAY_TOO_OLD);
 	late = message_of(6, &n, 'a', OLD);
@@ -308,10 +308,10 @@ test_flood_spares_other_keys(void **state)
 		}
 		later = message_of(5, &n, 'v', NOW);
 		assert_int_equal(check(&c, &later, CLIENT, NOW), REPLAY_NEW);
-		assert_int_equal(
-		    check(&other, &first, CLIENT, NOW), REPLAY_WRONG_SOURCE);
-		assert_int_equal(
-		    check(&other, &later, CLIENT, NOW), REPLAY_WRONG_SOURCE);
+		assert_int_equal(check(&other, &first, CLIENT, NOW),
+		    REPLAY_WRONG_SOURCE);
+		assert_int_equal(check(&other, &later, CLIENT, NOW),
+		    REPLAY_WRONG_SOURCE);
 	}
 }
 
@@ -334,8 +334,8 @@ test_expired_entries_are_reused(void **state)
 		for (i = 0; i < 20 * ENTRIES; i++) {
 			struct request req = message(i, now += 7);
 
-			assert_int_equal(
-			    check(&c, &req, CLIENT, now), REPLAY_NEW);
+			assert_int_equal(check(&c, &req, CLIENT, now),
+			    REPLAY_NEW);
 			assert_int_equal(check(&other, &req, CLIENT, now),
 			    REPLAY_WRONG_SOURCE);
 		}
@@ -364,8 +364,8 @@ test_future_entries_are_reused(void **state)
 		assert_int_equal(check(&c, &req[i], CLIENT, NOW), REPLAY_NEW);
 	}
 	for (i = 0; i < REPLAY_WAYS; i++)
-		assert_int_equal(
-		    check(&other, &req[i], CLIENT, NOW), REPLAY_WRONG_SOURCE);
+		assert_int_equal(check(&other, &req[i], CLIENT, NOW),
+		    REPLAY_WRONG_SOURCE);
 }
 
 /*
@@ -436,8 +436,8 @@ interleave(size_t when)
 		return false;
 	/* Exactly one worker accepts the request. */
 	assert_true(first_wins != inter.second_wins);
-	assert_int_equal(
-	    check(&inter.first, &inter.req, CLIENT, NOW) == REPLAY_WRONG_SOURCE,
+	assert_int_equal(check(&inter.first, &inter.req, CLIENT, NOW) ==
+			     REPLAY_WRONG_SOURCE,
 	    !first_wins);
 	return true;
 }
@@ -525,8 +525,9 @@ test_racing_threads_accept_at_most_once(void **state)
 	assert_int_equal(pthread_barrier_init(&barrier, NULL, RACERS), 0);
 	for (i = 0; i < RACERS; i++) {
 		set_up(&caches[i]);
-		assert_int_equal(
-		    pthread_create(&threads[i], NULL, race, &caches[i]), 0);
+		assert_int_equal(pthread_create(&threads[i], NULL, race,
+				     &caches[i]),
+		    0);
 	}
 	for (i = 0; i < RACERS; i++)
 		pthread_join(threads[i], NULL);

@@ -144,8 +144,8 @@ test_invalid_reports_change_nothing(void **state)
 	memcpy(&before, &child, sizeof(before));
 	for (row = invalid; row < invalid + NELEM(invalid); row++) {
 		check_row(row->name, !child_store(&child, &row->report));
-		check_row_octets(
-		    row->name, &child, sizeof(child), &before, sizeof(before));
+		check_row_octets(row->name, &child, sizeof(child), &before,
+		    sizeof(before));
 		check_row(row->name, build_same(child.totals, untouched));
 		check_row_int(row->name, child.problems->count, 0);
 		check_row_int(row->name, child.missed[0].count, 0);

@@ -50,8 +50,8 @@ run_second(struct silence *silence, unsigned events, uint64_t now_us)
 	    .targets = targets_only(SHARED_TARGET),
 	    .checksum = name_checksum(events & OTHER_WORKS ? &other : &zone)};
 	struct silence_update here = {.zone = name_checksum(&zone),
-	    .targets = targets_only(
-		events & OWN_IS_SLOW ? OWN_TARGET : SHARED_TARGET)};
+	    .targets = targets_only(events & OWN_IS_SLOW ? OWN_TARGET
+							 : SHARED_TARGET)};
 	struct silence_update there = {.zone = name_checksum(&other),
 	    .is_creation = (events & OTHER_CREATES) != 0};
 
@@ -60,11 +60,11 @@ run_second(struct silence *silence, unsigned events, uint64_t now_us)
 	if (events & WRITE_FAILS)
 		here.fault = SILENCE_FAULT_WRITE;
 	if (events & OTHER_FAILS)
-		silence_note_failure(
-		    silence, &there, now_us, now_us + EXPIRY_US);
+		silence_note_failure(silence, &there, now_us,
+		    now_us + EXPIRY_US);
 	if (events & FAILS)
-		silence_note_failure(
-		    silence, &here, now_us, now_us + EXPIRY_US);
+		silence_note_failure(silence, &here, now_us,
+		    now_us + EXPIRY_US);
 	if (events & SUCCEEDS)
 		silence_note_success(silence, &here, now_us);
 	if (events & (OTHER_SUCCEEDS | OTHER_CREATES))
@@ -143,8 +143,8 @@ test_end_of_silence(void **state)
 		for (i = 0; i < NELEM(row->phases); i++) {
 			for (k = 0; k < row->phases[i].seconds; k++) {
 				now_us += SECOND_US;
-				run_second(
-				    &silence, row->phases[i].events, now_us);
+				run_second(&silence, row->phases[i].events,
+				    now_us);
 			}
 		}
 		check_row_int(row->name,
@@ -170,8 +170,8 @@ test_zone_beyond_the_limit_stays_silent(void **state)
 	silence_note_report(&silence, &report, SILENCE_ZONE_US);
 	for (i = 0; i <= SILENCE_ZONES_MAX; i++) {
 		zone = zone_of(i);
-		assert_int_equal(
-		    silence_has_ended(&silence, &zone, SILENCE_ZONE_US),
+		assert_int_equal(silence_has_ended(&silence, &zone,
+				     SILENCE_ZONE_US),
 		    i < SILENCE_ZONES_MAX);
 	}
 }

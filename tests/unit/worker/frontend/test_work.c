@@ -156,8 +156,8 @@ test_cost_is_linear(void **state)
 		(void)work_of(&kinds[i], 6000);
 		half = work_of(&kinds[i], DNS_MSG_MAX / 2);
 		whole = work_of(&kinds[i], DNS_MSG_MAX);
-		check_row(
-		    kinds[i].name, half > 0 && whole <= half * 21 / 10 + FIXED);
+		check_row(kinds[i].name,
+		    half > 0 && whole <= half * 21 / 10 + FIXED);
 	}
 }
 

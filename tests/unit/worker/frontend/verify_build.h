@@ -140,8 +140,8 @@ set_up(void **state)
 	for (i = 0; i < NELEM(keys); i++) {
 		struct conf_client *c = &f->clients[i];
 
-		build_tsig(
-		    &c->tsig, keys[i].name, keys[i].alg, keys[i].mac_min);
+		build_tsig(&c->tsig, keys[i].name, keys[i].alg,
+		    keys[i].mac_min);
 		if (keys[i].zone != NULL)
 			build_zones(&c->zones, keys[i].zone);
 		if (keys[i].source == NULL)
@@ -152,8 +152,8 @@ set_up(void **state)
 	}
 	qsort(f->clients, NELEM(keys), sizeof(f->clients[0]), compare_clients);
 	for (i = 0; i < NELEM(keys); i++)
-		f->hmacs[i] = build_hmac(
-		    &f->clients[i].tsig, has_other_secret(&f->clients[i]));
+		f->hmacs[i] = build_hmac(&f->clients[i].tsig,
+		    has_other_secret(&f->clients[i]));
 	build_zones(&f->conf.targets[0].zones, "test");
 	return 0;
 }
@@ -183,8 +183,8 @@ verifier_of(struct fixture *f, long long now_off)
 static inline void
 parse_from(const char *text, struct addr *from)
 {
-	assert_true(
-	    addr_parse(text != NULL ? text : "192.0.2.7:5353", 0, from));
+	assert_true(addr_parse(text != NULL ? text : "192.0.2.7:5353", 0,
+	    from));
 }
 
 static inline void
@@ -198,8 +198,8 @@ put_zone(struct build_out *o, const struct build_out *msg)
 }
 
 static inline void
-sign_response(
-    const struct row *row, struct build_out *o, const struct mac *request)
+sign_response(const struct row *row, struct build_out *o,
+    const struct mac *request)
 {
 	bool is_badtime = row->want.error == TSIG_ERROR_BADTIME;
 	struct tsig_spec s = {.key = row->tsig.key,
@@ -218,8 +218,8 @@ sign_response(
 	if (is_badtime) {
 		s.time_off = row->tsig.time_off;
 		s.fudge_off = row->tsig.fudge_off;
-		snprintf(
-		    other, sizeof(other), "%012llx", BUILD_NOW + row->now_off);
+		snprintf(other, sizeof(other), "%012llx",
+		    BUILD_NOW + row->now_off);
 		s.other = other;
 	}
 	build_sign(o, &s, request, &mac);

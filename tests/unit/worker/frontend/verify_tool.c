@@ -94,9 +94,9 @@ put_forwarded(const struct verifier *v, const struct request *req)
 		    .id = (uint16_t)~req->msg.id, .time_signed = v->now_s};
 
 		if ((req->targets >> i & 1) != 0)
-			put_hex(
-			    wire, forward_write(req, &v->conf->targets[i].tsig,
-				      target_hmacs[i], &forward, wire));
+			put_hex(wire,
+			    forward_write(req, &v->conf->targets[i].tsig,
+				target_hmacs[i], &forward, wire));
 	}
 }
 
@@ -119,8 +119,8 @@ process_message(const struct verifier *v, const uint8_t *message, size_t len)
 			? verify_hmac(v, req.client)
 			: NULL,
 		    v->now_s, response_limit(&req, &response), wire);
-	fputs(
-	    cause == STAT_NO_CAUSE ? "accepted" : counters_name(cause), stdout);
+	fputs(cause == STAT_NO_CAUSE ? "accepted" : counters_name(cause),
+	    stdout);
 	put_hex(wire, n);
 	if (action == ACTION_UPDATE)
 		put_forwarded(v, &req);

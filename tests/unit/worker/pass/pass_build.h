@@ -139,8 +139,8 @@ session_exchange(struct session *s, size_t target)
 }
 
 bool
-session_query_soa(
-    struct session *s, size_t target, struct rr *soa, uint32_t *serial)
+session_query_soa(struct session *s, size_t target, struct rr *soa,
+    uint32_t *serial)
 {
 	static const uint8_t rdata[SOA_LEN];
 
@@ -189,11 +189,11 @@ session_transfer(struct session *s, struct diff *d)
 			continue;
 		}
 		if (marker_exists(&copy->marker))
-			transfer_rr(
-			    d, t, metadata_rr(NULL, NULL, &copy->marker));
+			transfer_rr(d, t,
+			    metadata_rr(NULL, NULL, &copy->marker));
 		if (copy->has_second_marker)
-			transfer_rr(
-			    d, t, metadata_rr(NULL, NULL, &copy->marker));
+			transfer_rr(d, t,
+			    metadata_rr(NULL, NULL, &copy->marker));
 		transfer_host(d, t, copy->stamp, copy->records);
 		if (copy->other.len > 0)
 			transfer_rr(d, t, rr_of(&copy->other, "a1"));
@@ -240,8 +240,8 @@ request_pass(void)
 static void
 set_usable(target_set usable)
 {
-	sync_set_targets(
-	    x.sync, targets_below(x.conf.ntargets), usable, TARGETS_EMPTY);
+	sync_set_targets(x.sync, targets_below(x.conf.ntargets), usable,
+	    TARGETS_EMPTY);
 }
 
 /* Lets a target go down and return. */

@@ -14,8 +14,8 @@ count_logged(const char *text)
 	unsigned count = 0;
 	size_t len;
 
-	while (
-	    sock_receive_packet(x.log_fds[0], &packet, sizeof(packet), &len)) {
+	while (sock_receive_packet(x.log_fds[0], &packet, sizeof(packet),
+	    &len)) {
 		assert_true(log_packet_text(&packet, len, line));
 		count += strstr(line, text) != NULL;
 		(void)log_flush();
@@ -274,8 +274,8 @@ test_revocation_is_no_join(void **state)
 	x.copies[B].nadded = 20; /* a mass deletion on A */
 	request_pass();
 	assert_int_equal(x.nwrites, 1);
-	assert_int_equal(
-	    sync_known_marker(x.zone).synced, x.copies[A].marker.synced);
+	assert_int_equal(sync_known_marker(x.zone).synced,
+	    x.copies[A].marker.synced);
 }
 
 static void
@@ -286,8 +286,8 @@ test_checkpoint_is_followed_by_a_purge(void **state)
 	x.copies[A].nexpired = x.copies[B].nexpired = 1;
 	clock_us += SYNC_KEEP_MS * UINT64_C(1000);
 	assert_true(run_pass());
-	assert_int_equal(
-	    sync_known_marker(x.zone).purged, x.copies[A].marker.synced);
+	assert_int_equal(sync_known_marker(x.zone).purged,
+	    x.copies[A].marker.synced);
 	x.copies[A].marker = x.copies[B].marker = sync_known_marker(x.zone);
 	assert_true(run_pass());
 	assert_int_equal(x.nwrites, 2);
@@ -1064,8 +1064,8 @@ test_copy_older_than_a_disabled_target_has_a_reason(void **state)
 	(void)state;
 	set_up(2, TARGET_NONE);
 	x.copies[A].marker.synced = x.copies[A].marker.purged = FLOOR - 1;
-	sync_set_targets(
-	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	sync_set_targets(x.sync, targets_only(A), targets_only(A),
+	    TARGETS_EMPTY);
 	request_pass();
 	assert_non_null(strstr(x.status[A].reason, "older than a disabled"));
 }

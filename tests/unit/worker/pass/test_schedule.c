@@ -106,8 +106,8 @@ test_misses_stay_within_the_load_limit(void **state)
 	while (now_us < START + HOUR) {
 		struct schedule_triggers triggers = {.missed_us = now_us};
 
-		now_us = mono_max(
-		    now_us, schedule_next(&s, &triggers, now_us).due_us);
+		now_us = mono_max(now_us,
+		    schedule_next(&s, &triggers, now_us).due_us);
 		schedule_begin_pass(&s, &triggers, PASS_MISSED, now_us);
 		now_us += result.transfer_us;
 		busy_us += result.transfer_us;
@@ -130,17 +130,17 @@ test_repeated_misses_let_a_slow_transfer_finish(void **state)
 		triggers.missed_us = s.pass_us + SECOND;
 		nyields += schedule_must_yield(&slow, SECOND,
 		    schedule_next(&s, &triggers, START).priority);
-		schedule_begin_pass(
-		    &s, &triggers, PASS_MISSED, triggers.missed_us + 1);
+		schedule_begin_pass(&s, &triggers, PASS_MISSED,
+		    triggers.missed_us + 1);
 	}
 	assert_true(nyields >= 1 && nyields <= 10);
 	triggers.requested_us = s.pass_us;
-	assert_int_equal(
-	    schedule_next(&s, &triggers, START).priority, PRIORITY_UNVERIFIED);
+	assert_int_equal(schedule_next(&s, &triggers, START).priority,
+	    PRIORITY_UNVERIFIED);
 	triggers.requested_us = 0;
 	triggers.missed_us = s.pass_us + HOUR;
-	assert_true(schedule_must_yield(
-	    &slow, 0, schedule_next(&s, &triggers, START).priority));
+	assert_true(schedule_must_yield(&slow, 0,
+	    schedule_next(&s, &triggers, START).priority));
 	schedule_begin_pass(&s, &triggers, PASS_MISSED, triggers.missed_us + 1);
 	assert_int_equal(s.nrepeats, 0);
 }
@@ -214,8 +214,8 @@ test_miss_shortens_the_backoff_after_a_short_pass(void **state)
 	assert_in_range(schedule_next(&s, &miss, START).due_us,
 	    START + SECOND / 2, START + SECOND);
 	schedule_end_pass(&s, &failed, START + 2 * SECOND);
-	assert_int_equal(
-	    schedule_next(&s, &miss, START).due_us, START + 10 * SECOND);
+	assert_int_equal(schedule_next(&s, &miss, START).due_us,
+	    START + 10 * SECOND);
 }
 
 static void
@@ -241,8 +241,8 @@ test_omitted_pass_serves_no_request(void **state)
 
 	(void)state;
 	schedule_omit_pass(&s, START + 2);
-	assert_int_equal(
-	    schedule_next(&s, &triggers, START + 3).reason, PASS_REQUESTED);
+	assert_int_equal(schedule_next(&s, &triggers, START + 3).reason,
+	    PASS_REQUESTED);
 }
 
 static void
@@ -288,8 +288,8 @@ test_abandoned_transfer_is_repeated_last(void **state)
 
 	(void)state;
 	schedule_end_pass(&s, &result, START);
-	assert_int_equal(
-	    schedule_next(&s, &triggers, START).reason, PASS_RETRY);
+	assert_int_equal(schedule_next(&s, &triggers, START).reason,
+	    PASS_RETRY);
 	assert_false(
 	    schedule_is_urgent(schedule_next(&s, &triggers, START).priority));
 }

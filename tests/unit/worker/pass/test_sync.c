@@ -513,8 +513,8 @@ test_disabling_a_target_causes_a_pass(void **state)
 {
 	(void)state;
 	set_up(2, TARGET_NONE);
-	sync_set_targets(
-	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	sync_set_targets(x.sync, targets_only(A), targets_only(A),
+	    TARGETS_EMPTY);
 	assert_int_equal(state_of(A), SYNC_IN_SYNC);
 	assert_true(run_pass());
 }
@@ -530,8 +530,8 @@ test_thread_is_woken_only_for_a_pass(void **state)
 	assert_int_equal(nwakeups, 0);
 	restart_target(B);
 	assert_int_equal(nwakeups, 1);
-	sync_set_targets(
-	    x.sync, targets_only(A), targets_only(A), TARGETS_EMPTY);
+	sync_set_targets(x.sync, targets_only(A), targets_only(A),
+	    TARGETS_EMPTY);
 	assert_int_equal(nwakeups, 2);
 }
 

@@ -80,8 +80,8 @@ test_strategy_decides_rcode_and_time(void **state)
 
 		check_row_int(row, fanout_due_us(&f), rows[i].due_us);
 		check_row_int(row, fanout_rcode(&f), rows[i].rcode);
-		check_row_int(
-		    row, fanout_is_divergent(&f), rows[i].is_divergent);
+		check_row_int(row, fanout_is_divergent(&f),
+		    rows[i].is_divergent);
 	}
 }
 

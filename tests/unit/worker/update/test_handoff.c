@@ -86,8 +86,8 @@ respond_with_serial(uint32_t serial)
 	builder_init(&b, jobs->response, OPCODE_QUERY, &sync_zone, TYPE_SOA);
 	wr_patch_u16(&b.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
 	builder_add(&b, MSG_PREREQ, &soa);
-	finish_jobs(
-	    (struct target_result){.response_len = builder_end(&b, &m)});
+	finish_jobs((struct target_result){
+	    .response_len = builder_end(&b, &m)});
 }
 
 static void
@@ -246,8 +246,8 @@ test_long_update_leaves_no_hint(void **state)
 		const struct request *req =
 		    client_update(1 + (row->len - first_len) / record_len);
 
-		check_row_int(
-		    row->name, add_hints(req, 1) != 0, row->is_dropped);
+		check_row_int(row->name, add_hints(req, 1) != 0,
+		    row->is_dropped);
 	}
 }
 

@@ -22,8 +22,8 @@ enqueue(size_t update, const char *text)
 {
 	struct name name = name_of(text);
 
-	return order_enqueue(
-	    &order, &updates[update], &name, &updates[update].names);
+	return order_enqueue(&order, &updates[update], &name,
+	    &updates[update].names);
 }
 
 static void

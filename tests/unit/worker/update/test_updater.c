@@ -428,8 +428,8 @@ test_veto(void **state)
 		check_row_int(row->name, update->rcode, row->rcode);
 		check_row_int(row->name, update->applied, targets_only(B));
 		check_row_int(row->name, sync_hinted(zone), TARGETS_EMPTY);
-		check_row(
-		    row->name, row->state != UPDATE_DECIDED || !is_in_sync(A));
+		check_row(row->name,
+		    row->state != UPDATE_DECIDED || !is_in_sync(A));
 		tear_down(state);
 		set_up_clients(state);
 	}
@@ -457,8 +457,8 @@ test_results_that_start_no_veto(void **state)
 		usable = row->usable;
 		update = submit_with_source(row->form);
 		answer_update(row->target, *row->outcome);
-		check_row(
-		    row->name, !targets_contain(update->writing, row->target));
+		check_row(row->name,
+		    !targets_contain(update->writing, row->target));
 		tear_down(state);
 		set_up_clients(state);
 	}
@@ -906,8 +906,8 @@ test_read_notes_the_slow_targets(void **state)
 			updater_result(updater, A, &result);
 		}
 		run_after(0);
-		assert_int_equal(
-		    update->slow, rows[i].is_slow ? usable : TARGETS_EMPTY);
+		assert_int_equal(update->slow,
+		    rows[i].is_slow ? usable : TARGETS_EMPTY);
 	}
 	usable = BOTH;
 	update = submit(ADD);
