@@ -8,7 +8,7 @@
 
 #include "lib/base/base64.h"
 #include "lib/forward/resolve.h"
-#include "lib/net/sock.h"
+#include "lib/os/endpoint.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/export_format.h"
 #include "muxctl/secret_file.h"
@@ -124,20 +124,6 @@ find_zones(struct export_job *job, const struct setup_zones *chosen)
 
 /* Addresses */
 
-/* Finds the address from which this host sends to remote. Sends nothing. */
-static bool
-find_local_addr(const struct addr *remote, struct addr *local)
-{
-	int fd = sock_connect_udp(remote, NULL);
-	bool is_found;
-
-	if (fd == -1)
-		return false;
-	is_found = sock_local_addr(fd, local) == 0;
-	sock_close(fd);
-	return is_found;
-}
-
 static void
 add_source(struct export_data *data, const struct addr *remote)
 {
@@ -145,7 +131,7 @@ add_source(struct export_data *data, const struct addr *remote)
 	size_t i;
 
 	if (data->naddrs == EXPORT_ADDRS_MAX ||
-	    !find_local_addr(remote, &local))
+	    !endpoint_find_source(remote, &local))
 		return;
 	for (i = 0; i < data->naddrs; i++) {
 		if (addr_cmp(&data->addrs[i], &local) == 0)
@@ -179,69 +165,6 @@ find_sources(struct export_job *job)
 	return data->naddrs > 0 ||
 	       fail(target->name, "cannot tell from which address this host "
 				  "reaches it; set \"source_address\"");
-}
-
-static struct prefix
-loopback_prefix(int family)
-{
-	struct prefix prefix = {.bits = 0};
-
-	(void)prefix_parse(family == AF_INET ? "127.0.0.1" : "::1", &prefix);
-	return prefix;
-}
-
-/* Finds the address of a listener for a client on this host. */
-static bool
-reach_locally(const struct conf_client *client, const struct addr *listener,
-    struct addr *out)
-{
-	*out = addr_is_wildcard(listener)
-		   ? loopback_prefix(listener->sa.sa_family).addr
-		   : *listener;
-	return prefix_set_covers(&client->sources, out);
-}
-
-/* Finds the address of a listener for a client at one of the key's sources. */
-static bool
-reach_remotely(const struct conf_client *client, const struct addr *listener,
-    struct addr *out)
-{
-	struct prefix loopback = loopback_prefix(listener->sa.sa_family);
-	size_t i;
-
-	if (prefix_contains(&loopback, listener))
-		return false;
-	*out = *listener;
-	for (i = 0; i < client->sources.count; i++) {
-		struct addr remote = client->sources.prefixes[i].addr;
-
-		addr_set_port(&remote, addr_port(listener));
-		if (remote.sa.sa_family == listener->sa.sa_family &&
-		    (!addr_is_wildcard(listener) ||
-			find_local_addr(&remote, out)))
-			return true;
-	}
-	return false;
-}
-
-static bool
-find_listener(struct export_job *job,
-    bool (*reach)(const struct conf_client *client, const struct addr *listener,
-	struct addr *out))
-{
-	struct export_data *data = &job->data;
-	size_t i;
-
-	for (i = 0; i < job->conf->nlisten_udp; i++) {
-		const struct addr *listener = &job->conf->listen_udp[i];
-
-		if (reach(job->client, listener, &data->addrs[0])) {
-			addr_set_port(&data->addrs[0], addr_port(listener));
-			data->naddrs = 1;
-			return true;
-		}
-	}
-	return false;
 }
 
 /* The target or the client */
@@ -293,8 +216,8 @@ select_client(struct export_job *job, const char *name)
 		return false;
 	}
 	job->data.key = &job->client->tsig;
-	return find_listener(job, reach_locally) ||
-	       find_listener(job, reach_remotely) ||
+	job->data.naddrs = 1;
+	return endpoint_find_listener(conf, job->client, &job->data.addrs[0]) ||
 	       fail("kea", "\"listen_udp\" has no address that the "
 			   "\"sources\" of the key can reach");
 }

@@ -7,6 +7,7 @@
 #include "lib/base/age.h"
 #include "lib/base/mono.h"
 #include "lib/counters/problem_text.h"
+#include "lib/dns/reverse.h"
 #include "lib/dns/text.h"
 #include "muxctl/cmd_compare.h"
 #include "muxctl/ctl_client.h"
@@ -15,7 +16,6 @@
 /* For a target, or the daemon, that does not respond. */
 #define TIMEOUT_MS 2000
 #define LINE_SIZE (3 * NAME_TEXT_MAX)
-#define NIBBLE_BITS 4
 
 static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",
     [HOST_BAD_PTR] = "bad_ptr",
@@ -34,31 +34,6 @@ struct host_lookup {
 };
 
 /* Collecting the evidence */
-
-/* Returns the owner of an address's PTR record (RFC 1035 3.5, RFC 3596 2.5). */
-static struct name
-make_reverse_name(const struct addr *address)
-{
-	const uint8_t *v4 = (const uint8_t *)&address->in.sin_addr;
-	const uint8_t *v6 = address->in6.sin6_addr.s6_addr;
-	size_t i = sizeof(address->in6.sin6_addr);
-	char buf[NAME_TEXT_MAX];
-	struct name name;
-	struct sbuf text;
-
-	sbuf_init(&text, buf, sizeof(buf));
-	if (address->sa.sa_family == AF_INET) {
-		sbuf_addf(&text, "%u.%u.%u.%u.in-addr.arpa", v4[3], v4[2],
-		    v4[1], v4[0]);
-	} else {
-		while (i-- > 0)
-			sbuf_addf(&text, "%x.%x.", v6[i] & 0xfu,
-			    (unsigned)v6[i] >> NIBBLE_BITS);
-		sbuf_add(&text, "ip6.arpa");
-	}
-	(void)name_from_text(buf, &name);
-	return name;
-}
 
 static void
 remove_self_reference(char *reason)
@@ -118,7 +93,7 @@ query_reverse(struct host_lookup *lookup, const struct addr *address)
 	struct host *host = &lookup->host;
 	struct lookup_records *first = &host->reverses[host->nreverses++];
 
-	query_records(lookup, first, make_reverse_name(address));
+	query_records(lookup, first, reverse_name(address));
 	/* A classless delegation uses an alias (RFC 2317 4). */
 	if (first->cname.len > 0)
 		query_records(lookup, &host->reverses[host->nreverses++],
