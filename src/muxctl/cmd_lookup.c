@@ -307,15 +307,15 @@ print_records_json(struct json *json, const struct session *session,
 	if (records->name.len == 0)
 		return;
 	json_begin_object(json, NULL);
-	json_string(json, "name", name_text(&records->name, name));
+	json_text(json, "name", name_text(&records->name, name));
 	json_begin_array(json, "targets");
 	TARGETS_FOREACH (t, conf_zone_targets(session->conf, &records->name)) {
 		json_begin_object(json, NULL);
-		json_string(json, "name", session->conf->targets[t].name);
-		json_string(json, "error", find_error(session, records, t));
+		json_text(json, "name", session->conf->targets[t].name);
+		json_text(json, "error", find_error(session, records, t));
 		json_begin_array(json, "records");
 		for (i = 0; i < records->targets[t].count; i++)
-			json_string(json, NULL, records->targets[t].lines[i]);
+			json_text(json, NULL, records->targets[t].lines[i]);
 		json_end_array(json);
 		json_end_object(json);
 	}
@@ -335,11 +335,11 @@ print_json(const struct host_lookup *lookup, enum lookup_verdict verdict,
 	size_t i;
 
 	json_begin_object(&json, NULL);
-	json_string(&json, "verdict", verdict_names[verdict]);
-	json_string(&json, "summary", sentence);
+	json_text(&json, "verdict", verdict_names[verdict]);
+	json_text(&json, "summary", sentence);
 	json_bool(&json, "equal",
 	    lookup_verdict_is_equal(host) && targets_is_empty(host->silent));
-	json_string(&json, "owner",
+	json_text(&json, "owner",
 	    !targets_is_empty(host->forward.having) ? owner : NULL);
 	json_uint(&json, "changed_at", lookup_verdict_subject(host)->changed_s);
 	json_begin_array(&json, "names");

@@ -235,12 +235,12 @@ print_json(const struct run *run, enum differences_status status)
 	size_t t;
 
 	json_begin_object(&json, NULL);
-	json_string(&json, "source", targets[run->plan.source].name);
+	json_text(&json, "source", targets[run->plan.source].name);
 	json_uint(&json, "names_to_change", run->plan.nnames);
 	json_uint(&json, "reverted_rrsets", run->plan.nreverted);
 	json_begin_array(&json, "wrong_markers");
 	TARGETS_FOREACH (t, run->plan.wrong_markers)
-		json_string(&json, NULL, targets[t].name);
+		json_text(&json, NULL, targets[t].name);
 	json_end_array(&json);
 	differences_print_json(&json, "comparison", run->session, &run->diff,
 	    status);

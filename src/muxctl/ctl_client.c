@@ -31,7 +31,7 @@ print_json_error(const char *text)
 	if (!is_json)
 		return;
 	json_begin_object(&json, NULL);
-	json_string(&json, "error", text);
+	json_text(&json, "error", text);
 	json_end_object(&json);
 }
 

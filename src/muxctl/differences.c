@@ -204,7 +204,7 @@ print_targets_json(struct json *json, const char *name,
 
 	json_begin_array(json, name);
 	TARGETS_FOREACH (t, targets & session->targets)
-		json_string(json, NULL, session->conf->targets[t].name);
+		json_text(json, NULL, session->conf->targets[t].name);
 	json_end_array(json);
 }
 
@@ -217,12 +217,12 @@ print_record_json(struct json *json, const struct session *session,
 
 	diff_record_read(record, &rr);
 	json_begin_object(json, NULL);
-	json_string(json, "name", name_text(&rr.owner, rr_text));
+	json_text(json, "name", name_text(&rr.owner, rr_text));
 	json_uint(json, "ttl", rr.ttl);
-	json_string(json, "type", type_text(rr.type, rr_text));
+	json_text(json, "type", type_text(rr.type, rr_text));
 	sbuf_init(&rdata, rr_text, sizeof(rr_text));
 	rdata_add_text(&rdata, rr.type, rr.rdata);
-	json_string(json, "data", rr_text);
+	json_text(json, "data", rr_text);
 	print_targets_json(json, "on", session, record->targets);
 	print_targets_json(json, "not_on", session,
 	    targets_without(session->targets, record->targets));
@@ -241,8 +241,8 @@ differences_print_json(struct json *json, const char *name,
 	size_t t, i = 0;
 
 	json_begin_object(json, name);
-	json_string(json, "zone", name_text(session->zone, rr_text));
-	json_string(json, "result", results[status]);
+	json_text(json, "zone", name_text(session->zone, rr_text));
+	json_text(json, "result", results[status]);
 	json_begin_object(json, "targets");
 	for (t = 0; t < session->conf->ntargets; t++) {
 		bool has_error = session->errors[t][0] != '\0';
@@ -251,8 +251,7 @@ differences_print_json(struct json *json, const char *name,
 			continue;
 		json_begin_object(json, session->conf->targets[t].name);
 		json_uint(json, "names", diff->nnames[t]);
-		json_string(json, "error",
-		    has_error ? session->errors[t] : NULL);
+		json_text(json, "error", has_error ? session->errors[t] : NULL);
 		json_end_object(json);
 	}
 	json_end_object(json);

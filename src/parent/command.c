@@ -77,7 +77,7 @@ run_status(struct command_request *request)
 		    format));
 	if (format == STATUS_JSON) {
 		json_begin_object(&request->json, NULL);
-		json_string(&request->json, "state", "down");
+		json_text(&request->json, "state", "down");
 		json_uint(&request->json, "workers", 0);
 		json_end_object(&request->json);
 	} else {

@@ -75,7 +75,7 @@ json_end_array(struct json *json)
 }
 
 void
-json_string(struct json *json, const char *name, const char *text)
+json_text(struct json *json, const char *name, const char *text)
 {
 	begin_value(json, name);
 	if (text != NULL)

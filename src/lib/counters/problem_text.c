@@ -75,12 +75,11 @@ problem_text_print_json(struct json *json, const struct problem_list *list)
 		json_begin_object(json, NULL);
 		json_uint(json, "at", entry->at_s);
 		json_uint(json, "count", entry->count);
-		json_string(json, "name", name_text(&entry->name, text));
-		json_string(json, "requested_address",
-		    address_text(entry, text));
-		json_string(json, "key", key_text(entry, text));
-		json_string(json, "cause", counters_name(entry->cause));
-		json_string(json, "reason", entry->reason);
+		json_text(json, "name", name_text(&entry->name, text));
+		json_text(json, "requested_address", address_text(entry, text));
+		json_text(json, "key", key_text(entry, text));
+		json_text(json, "cause", counters_name(entry->cause));
+		json_text(json, "reason", entry->reason);
 		json_end_object(json);
 	}
 	json_end_array(json);

@@ -455,7 +455,7 @@ metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
 
 	list_sections(sections, sum, info);
 	json_begin_object(&json, NULL);
-	json_string(&json, "version", info->version);
+	json_text(&json, "version", info->version);
 	for (section = sections; section < sections + SECTIONS; section++) {
 		if (section->label == NULL) {
 			print_json_metrics(&json, section, 0);
@@ -465,10 +465,10 @@ metrics_json(FILE *out, const struct conf *conf, const struct totals *sum,
 		json_begin_array(&json, buf);
 		for (i = 0; i < section->nrows; i++) {
 			json_begin_object(&json, NULL);
-			json_string(&json, "name",
+			json_text(&json, "name",
 			    row_name(conf, section, i, buf));
 			if (section->metrics == zone_metrics)
-				json_string(&json, "target",
+				json_text(&json, "target",
 				    conf->targets[info->zones[i].target].name);
 			print_json_metrics(&json, section, i);
 			json_end_object(&json);

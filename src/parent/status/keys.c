@@ -190,13 +190,13 @@ print_error_json(struct json *json, const struct key_error *error)
 	char text[ERROR_TEXT_MAX];
 
 	if (error->at_us == 0) {
-		json_string(json, "last_error", NULL);
+		json_text(json, "last_error", NULL);
 		return;
 	}
 	json_begin_object(json, "last_error");
 	json_uint(json, "at", unix_time_s(error->at_us));
-	json_string(json, "source", addr_text(&error->source, text));
-	json_string(json, "reason", error_text(error, text));
+	json_text(json, "source", addr_text(&error->source, text));
+	json_text(json, "reason", error_text(error, text));
 	json_end_object(json);
 }
 
@@ -213,9 +213,9 @@ keys_print_json(struct json *json, const struct keys *keys)
 
 		add_key(&summary, key);
 		json_begin_object(json, NULL);
-		json_string(json, "name",
+		json_text(json, "name",
 		    name_text(&keys->conf->clients[i].tsig.name, name));
-		json_string(json, "state",
+		json_text(json, "state",
 		    is_failing(keys, i) ? "failing" : "OK");
 		json_uint(json, "accepted", summary.accepted);
 		json_uint(json, "succeeded", summary.succeeded);

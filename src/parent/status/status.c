@@ -146,10 +146,10 @@ print_blocked_json(void *arg, const struct blocked_zone *blocked)
 	sbuf_init(&cause, buf, sizeof(buf));
 	availability_add_cause(&cause, list->conf, blocked);
 	json_begin_object(list->json, NULL);
-	json_string(list->json, "key",
+	json_text(list->json, "key",
 	    name_text(&list->conf->clients[blocked->key].tsig.name, name));
-	json_string(list->json, "zone", name_text(&blocked->zone->name, name));
-	json_string(list->json, "reason", cause.text);
+	json_text(list->json, "zone", name_text(&blocked->zone->name, name));
+	json_text(list->json, "reason", cause.text);
 	json_end_object(list->json);
 }
 
@@ -418,10 +418,10 @@ print_json(FILE *out, const struct status *status,
 	    .json = &json};
 
 	json_begin_object(&json, NULL);
-	json_string(&json, "version", PACKAGE_VERSION);
+	json_text(&json, "version", PACKAGE_VERSION);
 	json_uint(&json, "generation", supervisor->current->number);
 	json_uint(&json, "uptime_s", status->uptime_s);
-	json_string(&json, "state", daemon_states[status->state]);
+	json_text(&json, "state", daemon_states[status->state]);
 	json_uint(&json, "workers", status->workers);
 	json_uint(&json, "workers_wanted", supervisor->current->conf->workers);
 	json_uint(&json, "restarts", supervisor->restarts);

@@ -393,14 +393,14 @@ table_print_json(struct json *json, const struct supervisor *supervisor)
 		const struct target_health *target = &health->targets[i];
 
 		json_begin_object(json, NULL);
-		json_string(json, "name", targets[i].name);
-		json_string(json, "address",
+		json_text(json, "name", targets[i].name);
+		json_text(json, "address",
 		    conf_target_address(&targets[i], text));
-		json_string(json, "state", health_state_name(target->state));
-		json_string(json, "reason", health_reason(target, text));
+		json_text(json, "state", health_state_name(target->state));
+		json_text(json, "reason", health_reason(target, text));
 		json_uint(json, "changed_at", target->since_s);
 		json_uint(json, "missed_updates", generation->missed[i].count);
-		json_string(json, "missed_zone",
+		json_text(json, "missed_zone",
 		    generation->missed[i].count > 0
 			? name_text(&generation->missed[i].zone, text)
 			: NULL);
@@ -412,12 +412,12 @@ table_print_json(struct json *json, const struct supervisor *supervisor)
 	for (synced = generation->zones;
 	     synced < generation->zones + generation->nzones; synced++) {
 		json_begin_object(json, NULL);
-		json_string(json, "zone", name_text(synced->name, text));
-		json_string(json, "target", targets[synced->target].name);
-		json_string(json, "state",
+		json_text(json, "zone", name_text(synced->name, text));
+		json_text(json, "target", targets[synced->target].name);
+		json_text(json, "state",
 		    zone_states[zone_state(synced, health)]);
-		json_string(json, "reason", zone_reason(synced, health));
-		json_string(json, "warning", synced->warning);
+		json_text(json, "reason", zone_reason(synced, health));
+		json_text(json, "warning", synced->warning);
 		json_bool(json, "edit_source",
 		    is_edit_source(generation, synced));
 		json_bool(json, "edits_copied",
