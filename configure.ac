@@ -129,6 +129,18 @@ AM_CONDITIONAL([SYSTEMD_UNIT], [test "x$with_systemd_unit_dir" != xno])
 PKG_CHECK_MODULES([CRYPTO], [libcrypto >= 1.1.1])
 PKG_CHECK_MODULES([CONFIG], [libconfig >= 1.5])
 
+# Only "ddns-muxctl leases" needs Jansson.
+AC_ARG_WITH([jansson], [AS_HELP_STRING([--with-jansson],
+    [build "ddns-muxctl leases" @<:@auto@:>@])], [], [with_jansson=auto])
+AS_IF([test "x$with_jansson" != xno], [
+	PKG_CHECK_MODULES([JANSSON], [jansson >= 2.10], [with_jansson=yes], [
+		AS_IF([test "x$with_jansson" = xyes],
+		    [AC_MSG_ERROR([$JANSSON_PKG_ERRORS])])
+		with_jansson=no
+	])
+])
+AM_CONDITIONAL([JANSSON], [test "x$with_jansson" = xyes])
+
 # strlcpy, arc4random and related functions come from libc or libbsd.
 AC_CACHE_CHECK([for the BSD functions in the C library], [mux_cv_native_bsd], [
 	AC_LINK_IFELSE([AC_LANG_PROGRAM([[
@@ -223,3 +235,4 @@ AC_CONFIG_FILES([Makefile])
 AC_OUTPUT
 AC_MSG_NOTICE([HMAC interface: $with_hmac])
 AC_MSG_NOTICE([sandbox: $sandbox, libseccomp: $with_libseccomp])
+AC_MSG_NOTICE([Jansson, for "ddns-muxctl leases": $with_jansson])

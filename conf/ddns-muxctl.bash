@@ -45,7 +45,7 @@ _ddns_muxctl()
 	'' | help)
 		words='status wait stats probe disable enable
 		    log-level reload ping verify lookup compare sync genkey
-		    init export unmark'
+		    init export unmark leases'
 		[[ $command ]] || words+=' help -f -s -V --json --prometheus'
 		;;
 	compare)
@@ -90,6 +90,7 @@ _ddns_muxctl()
 		((COMP_CWORD == i + 2)) &&
 		    words='hmac-sha256 hmac-sha384 hmac-sha512 hmac-sha224'
 		;;
+	leases) words='--json --repair --yes --force' ;;
 	unmark) words=--yes ;;
 	lookup) words=--json ;;
 	status) words='--json -v' ;;

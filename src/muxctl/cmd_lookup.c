@@ -113,16 +113,6 @@ has_problem(const struct problem_list *history, const struct name *name)
 	return false;
 }
 
-static bool
-is_reverse_zone(const struct name *zone)
-{
-	struct name v4, v6;
-
-	(void)name_from_text("in-addr.arpa", &v4);
-	(void)name_from_text("ip6.arpa", &v6);
-	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
-}
-
 /* Completes a single label with the first configured forward zone in which it
  * has records or a problem, or else with the first one that exists. */
 static struct name
@@ -138,7 +128,7 @@ complete_name(struct host_lookup *lookup, const char *label)
 	       NULL) {
 		snprintf(text, sizeof(text), "%s.%s", label,
 		    name_text(zone, suffix));
-		if (is_reverse_zone(zone) || !name_from_text(text, &name))
+		if (reverse_is_zone(zone) || !name_from_text(text, &name))
 			continue;
 		query_records(lookup, forward, name);
 		if (!targets_is_empty(forward->having) ||

@@ -3,9 +3,7 @@
 
 #include "lib/dns/text.h"
 #include "lib/request/acl.h"
-
-/* Identifier types of a DHCID (RFC 4701 3.3). */
-enum { DHCID_HARDWARE_ADDRESS, DHCID_CLIENT_ID, DHCID_DUID };
+#include "muxctl/leases/lease.h"
 
 const struct lookup_records *
 lookup_verdict_subject(const struct host *host)

@@ -19,6 +19,7 @@
 #include "muxctl/cmd_export.h"
 #include "muxctl/cmd_genkey.h"
 #include "muxctl/cmd_init.h"
+#include "muxctl/cmd_leases.h"
 #include "muxctl/cmd_lookup.h"
 #include "muxctl/cmd_probe.h"
 #include "muxctl/cmd_sync.h"
@@ -49,6 +50,8 @@ enum {
 	OPT_KEY_FILE = 1 << 13,
 	OPT_SECRET_FILE = 1 << 14,
 	OPT_WRITE = 1 << 15,
+	OPT_REPAIR = 1 << 16,
+	OPT_FORCE = 1 << 17,
 	OPT_SYNC = OPT_FROM | OPT_NAME | OPT_DRY_RUN | OPT_YES
 };
 
@@ -308,6 +311,30 @@ run_unmark(const struct invocation *invocation)
 }
 
 static int
+run_leases(const struct invocation *invocation)
+{
+	struct cmd_leases_options options = {.sockets = invocation->operands,
+	    .nsockets = invocation->noperands,
+	    .is_json = is_json(invocation),
+	    .is_repair = (invocation->options & OPT_REPAIR) != 0,
+	    .is_confirmed = (invocation->options & OPT_YES) != 0,
+	    .is_forced = (invocation->options & OPT_FORCE) != 0};
+	enum cmd_leases_status status = LEASES_FAILED;
+	struct conf *conf;
+
+	if (options.is_repair && options.is_json)
+		return usage_error(invocation, "--json excludes --repair");
+	if (!options.is_repair && (options.is_confirmed || options.is_forced))
+		return usage_error(invocation,
+		    "--yes and --force require --repair");
+	conf = load_conf(invocation);
+	if (conf != NULL)
+		status = cmd_leases_run(conf, &options);
+	conf_free(conf);
+	return (int)status;
+}
+
+static int
 run_genkey(const struct invocation *invocation)
 {
 	const char *algorithm = invocation->operands[1];
@@ -352,8 +379,7 @@ run_export(const struct invocation *invocation)
 /* The groups of commands in the help. */
 #define TASK_SETUP "Set up"
 #define TASK_MONITOR "Monitor"
-#define TASK_CONTROL "Control the daemon"
-#define TASK_ZONES "Maintain the zones"
+#define TASK_CONTROL "Control the daemon, and maintain the zones"
 
 /* Sorted by task. */
 static const struct command {
@@ -415,17 +441,22 @@ static const struct command {
 	"set the log level: error, warning, notice, info, debug",
 	"[-f file | -s socket] log-level level", "log-level info", OPT_SOCKET,
 	1, 1, run_request},
-    {"compare", TASK_ZONES, "print the records that differ between targets",
+    {"compare", TASK_CONTROL, "print the records that differ between targets",
 	"[-f file] [--json] compare [zone] [target ...]", "compare example.org",
 	OPT_JSON, 0, OPERANDS_ANY, run_compare},
-    {"verify", TASK_ZONES, "make the daemon compare all synced zones now",
+    {"leases", TASK_CONTROL, "compare DNS with Kea's leases, and repair it",
+	"[-f file] leases\n"
+	"                   [--json | --repair [--yes] [--force]] [socket ...]",
+	"leases --repair", OPT_JSON | OPT_REPAIR | OPT_YES | OPT_FORCE, 0,
+	OPERANDS_ANY, run_leases},
+    {"verify", TASK_CONTROL, "make the daemon compare all synced zones now",
 	"[-f file | -s socket] verify", "verify", OPT_SOCKET, 0, 0,
 	run_request},
-    {"sync", TASK_ZONES, "copy a zone from one target to the others",
+    {"sync", TASK_CONTROL, "copy a zone from one target to the others",
 	"[-f file] sync [zone] --from target\n"
 	"                   [--name name] [--dry-run [--json] | --yes]",
 	"sync example.org --from pdns-1", OPT_JSON | OPT_SYNC, 0, 1, run_sync},
-    {"unmark", TASK_ZONES, "delete the bookkeeping records from the targets",
+    {"unmark", TASK_CONTROL, "delete the bookkeeping records from the targets",
 	"[-f file] unmark [zone] [--yes]", "unmark example.org", OPT_YES, 0, 1,
 	run_unmark},
 };
@@ -445,6 +476,8 @@ static const struct {
     {OPT_FROM, "--from target", "copy from this target"},
     {OPT_NAME, "--name name", "change only this fully qualified name"},
     {OPT_DRY_RUN, "--dry-run", "print the changes without applying them"},
+    {OPT_REPAIR, "--repair", "delete stale records, and add missing ones"},
+    {OPT_FORCE, "--force", "also delete records whose lease Kea does not know"},
     {OPT_YES, "--yes", "do not ask for confirmation"},
     {OPT_ZONE, "--zone zone", "use this zone; may be repeated"},
     {OPT_KEY_FILE, "--key-file file", "use the key that Kea already has"},
@@ -612,6 +645,10 @@ store_option(struct invocation *invocation, int option)
 		return OPT_SECRET_FILE;
 	case 'W':
 		return OPT_WRITE;
+	case 'R':
+		return OPT_REPAIR;
+	case 'O':
+		return OPT_FORCE;
 	case 'h':
 		return OPT_HELP;
 	case 'V':
@@ -626,12 +663,14 @@ parse_arguments(int argc, char **argv, struct invocation *invocation)
 {
 	static const struct option long_options[] = {
 	    {"dry-run", no_argument, NULL, 'n'},
+	    {"force", no_argument, NULL, 'O'},
 	    {"from", required_argument, NULL, 'F'},
 	    {"help", no_argument, NULL, 'h'},
 	    {"name", required_argument, NULL, 'N'},
 	    {"json", no_argument, NULL, 'j'},
 	    {"key-file", required_argument, NULL, 'K'},
 	    {"prometheus", no_argument, NULL, 'P'},
+	    {"repair", no_argument, NULL, 'R'},
 	    {"secret-file", required_argument, NULL, 'S'},
 	    {"timeout", required_argument, NULL, 'T'},
 	    {"version", no_argument, NULL, 'V'},

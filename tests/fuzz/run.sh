@@ -17,7 +17,7 @@ set -eu
 
 top=$(cd "$(dirname "$0")/../.." && pwd)
 all='name msg verify response rewrite stream stats xfr conf builder
-    metadata merge'
+    metadata merge kea'
 engine=libfuzzer
 build=$top/build-fuzz
 cc=clang
@@ -25,8 +25,8 @@ sanitize=address,undefined
 flags="-g -O1 -fno-omit-frame-pointer -fno-sanitize-recover=all"
 # Only the libraries are instrumented to count calls (see fuzz.h).
 library_flags="$flags -fsanitize=$sanitize -finstrument-functions"
-libraries='libparent.a libworker.a libsync.a libmux.a'
-packages='libcrypto libconfig libbsd-overlay'
+libraries='libmuxctl.a libparent.a libworker.a libsync.a libmux.a'
+packages='libcrypto libconfig libbsd-overlay jansson'
 
 usage()
 {

@@ -6,6 +6,7 @@ import time
 
 import dns.name
 import dns.rdata
+import dns.rdatatype
 
 import wire
 from client import TIMEOUT_S, framed
@@ -118,12 +119,25 @@ class ZoneServer(FakeTarget):
                       for line in one.lines() if " SOA " not in line
                       and (metadata or "_ddns-mux" not in line))
 
+    def zone_of(self, name):
+        return next((one for one in self.zones.values()
+                     if f".{name}".endswith(f".{one.origin}")), None)
+
+    def edit(self, *lines):
+        """Adds each "owner ttl type data". Without data, deletes the RRset."""
+        for line in lines:
+            owner, ttl, rtype, *text = line.split(None, 3)
+            rdata = dns.rdata.from_text(IN, rtype, *text) if text else None
+            found = self.zone_of(owner)
+            self.zones[found.origin] = found.updated([Record(
+                owner, dns.rdatatype.from_text(rtype), IN if text else ANY,
+                int(ttl), rdata)])
+
     def serve(self, r):
         now = int(time.time()) + self.mux_ahead_s
         question = r.msg.zone[0]
         name = name_text(question.owner)
-        found = next((one for one in self.zones.values()
-                      if f".{name}".endswith(f".{one.origin}")), None)
+        found = self.zone_of(name)
         if r.msg.opcode:
             r.reply(self.apply(r), time=now)
         elif not found:

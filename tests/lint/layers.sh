@@ -37,7 +37,8 @@ allow lib/forward "$lib"
 allow sync/rules "$lib"
 allow sync/io sync/rules "$lib"
 below="sync/(io|rules) $lib"
-allow muxctl lib/os "$below"
+allow muxctl/leases lib/os "$below"
+allow muxctl muxctl/leases lib/os "$below"
 allow worker/pass "$below"
 allow worker/update worker/pass "$below"
 allow worker/frontend worker/update "$below"
@@ -100,33 +101,35 @@ found=$(calls | tsort 2>&1 >/dev/null || true)
 $found"
 
 # Pure code may use other pure code, libc's memory and string functions, and
-# OpenSSL's HMAC. The comparison of zones may also allocate, since its data
-# grows with the zone.
+# OpenSSL's HMAC. The comparisons of zones and of leases may also allocate,
+# since their data grows with the zone.
 libc='mem(chr|cmp|cpy|move|set)|str(cmp|casecmp|chr|cpy|cspn|len|tonum)'
 libc="$libc|snprintf"
 libc="$libc|__(memcpy|memmove|memset|strcpy|snprintf)_chk|__stack_chk_fail"
 libc="$libc|_GLOBAL_OFFSET_TABLE_|explicit_bzero|bsearch|inet_ntop"
 libc="$libc|__assert_fail"
 libc="$libc|(EVP|HMAC|OSSL|OPENSSL|CRYPTO)_[A-Za-z0-9_]+|SHA256"
-ours='(zone_set|prefix_set)_covers|addr_(eq|same_host)|sbuf_[a-z_]+|base64_encode|siphash'
-ours="$ours|conf_is_sync_metadata|conf_is_metadata_of"
+ours='(zone_set|prefix_set)_covers|addr_(cmp|eq|same_host)|sbuf_[a-z_]+|base64_encode|siphash'
+ours="$ours|conf_is_sync_metadata|conf_is_metadata_of|conf_is_synced"
 ours="$ours|conf_find_client|conf_zone_targets|zone_set_find"
 # Symbols added by sanitizers and coverage instrumentation.
 tools='__(asan|ubsan|tsan|gcov|sanitizer|llvm)_.*|__gcov.*'
 allocating='malloc|calloc|realloc|free|qsort'
 comparison='sync/rules/(diff|edit|merge|name_sums|plan)'
+leases='muxctl/leases/(finding|judge|kea_key|lease|snapshot)'
 pure='(lib/dns|lib/request|sync/rules)/.*|sync/io/batch'
 pure="$pure|lib/counters/(counters|histogram|problem)"
 pure="$pure|lib/forward/(aggregate|forward|group|group_limit|pending)"
 pure="$pure|lib/forward/(probe|signing|window|xfr_in)"
 pure="$pure|worker/frontend/(rate_limit|replay|report|verify)"
-pure="$pure|worker/proxy/xfr_out"
+pure="$pure|worker/proxy/xfr_out|$leases"
 pure="$pure|worker/update/(fanout|order)|worker/pass/(floor_cache|schedule)"
 found=$(printf '%s\n' "$symbols" | sort | awk -v pure="^($pure)\$" '
     $3 !~ pure { next }
     $1 == "has" { is_pure[$2] = 1 }
     $1 == "needs" && !is_pure[$2] { print $3, $2 }' |
-    grep -vxE ".* ($libc|$ours|$tools)|$comparison ($allocating)" || true)
+    grep -vxE ".* ($libc|$ours|$tools)" |
+    grep -vxE "($comparison|$leases) ($allocating)" || true)
 [ -z "$found" ] || error "pure files that need other functions:
 $found"
 

@@ -33,7 +33,8 @@ esac
 
 libraries='libc6 libc6-dev linux-libc-dev libcrypt-dev libcrypt1 libgcc-s1
     libssl3 libssl-dev libconfig9 libconfig-dev libbsd0 libbsd-dev libmd0
-    libmd-dev libcmocka0 libcmocka-dev libseccomp2 libseccomp-dev'
+    libmd-dev libcmocka0 libcmocka-dev libseccomp2 libseccomp-dev libjansson4
+    libjansson-dev'
 
 # Downloads the libraries, with private apt state to leave the host unchanged.
 fetch()

@@ -47,7 +47,8 @@ check_binaries()
 	assert_eq "libraries of ddns-mux" \
 	    "libbsd libc libconfig libcrypto libseccomp" "$(libraries ddns-mux)"
 	assert_eq "libraries of ddns-muxctl" \
-	    "libbsd libc libconfig libcrypto" "$(libraries ddns-muxctl)"
+	    "libbsd libc libconfig libcrypto libjansson" \
+	    "$(libraries ddns-muxctl)"
 	# Debian 12's crt1.o lacks the control flow protection mark, so every
 	# program lacks it.  Newer versions also expect ARM's branch protection.
 	skip=--nocfprotection

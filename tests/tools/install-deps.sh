@@ -26,6 +26,7 @@ build	libssl-dev	pc:libcrypto
 build	libconfig-dev	pc:libconfig
 build	libbsd-dev	pc:libbsd-overlay
 build	libseccomp-dev	pc:libseccomp
+build	libjansson-dev	pc:jansson
 
 demo	bind9-dnsutils	nsupdate
 demo	python3	/usr/bin/python[3]
@@ -142,7 +143,8 @@ cannot_install()
 
 	The demo and the tests with real servers need Linux.  The programs and their
 	unit tests need only a C compiler, make, autoconf, automake, pkg-config,
-	OpenSSL, libconfig, cmocka and, except on a BSD, libbsd (see doc/INSTALL.md):
+	OpenSSL, libconfig, Jansson, cmocka and, except on a BSD, libbsd (see
+	doc/INSTALL.md):
 
 	    autoreconf -fi && ./configure && make check
 	EOF

@@ -37,6 +37,16 @@ void name_read(struct rd *reader, struct name *out);
  * overflow. */
 void name_write(struct wr *writer, const struct name *name);
 
+/* Replaces a name, which is not the root, with its parent. */
+static inline void
+name_remove_label(struct name *name)
+{
+	size_t label_len = name->data[0] + 1u;
+
+	name->len = (uint8_t)(name->len - label_len);
+	memmove(name->data, name->data + label_len, name->len);
+}
+
 /* Converts the ASCII letters of a name to lower case (RFC 4343 3). */
 void name_lower(struct name *name);
 /* Returns the FNV-1a hash of a name in lower case. A peer can choose names that

@@ -4,6 +4,8 @@
 #include "lib/base/sbuf.h"
 
 #define NIBBLE_BITS 4
+#define IPV6_NAME_LEN 74 /* 32 labels of one digit, and ip6.arpa */
+#define DECIMAL 10
 
 struct name
 reverse_name(const struct addr *address)
@@ -27,4 +29,54 @@ reverse_name(const struct addr *address)
 	}
 	(void)name_from_text(buf, &name);
 	return name;
+}
+
+/* Reads a label that is a decimal number or one hexadecimal digit. Any other
+ * label gives an arbitrary result. */
+static uint8_t
+read_number(struct rd *labels)
+{
+	unsigned len = rd_u8(labels), number = 0;
+
+	while (len-- > 0) {
+		unsigned digit = rd_u8(labels);
+
+		number *= DECIMAL;
+		number += digit >= 'a' ? digit - 'a' + DECIMAL : digit - '0';
+	}
+	return (uint8_t)number;
+}
+
+bool
+reverse_parse(const struct name *name, struct addr *address)
+{
+	bool is_ipv6 = name->len == IPV6_NAME_LEN;
+	uint8_t *octets = is_ipv6 ? address->in6.sin6_addr.s6_addr
+				  : (uint8_t *)&address->in.sin_addr;
+	size_t i = is_ipv6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
+	struct name expected;
+	struct rd labels;
+
+	memset(address, 0, sizeof(*address));
+	address->sa.sa_family = is_ipv6 ? AF_INET6 : AF_INET;
+	rd_init(&labels, name->data, name->len);
+	while (i-- > 0) {
+		octets[i] = read_number(&labels);
+		if (is_ipv6)
+			octets[i] |=
+			    (uint8_t)(read_number(&labels) << NIBBLE_BITS);
+	}
+	/* Validate the labels and the suffix by converting back. */
+	expected = reverse_name(address);
+	return name_eq(name, &expected);
+}
+
+bool
+reverse_is_zone(const struct name *zone)
+{
+	struct name v4, v6;
+
+	(void)name_from_text("in-addr.arpa", &v4);
+	(void)name_from_text("ip6.arpa", &v6);
+	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
 }

@@ -9,5 +9,10 @@
 /* Returns the owner of an address's PTR record, in lower case (RFC 1035 3.5,
  * RFC 3596 2.5). */
 struct name reverse_name(const struct addr *address);
+/* Finds the address of which name is the reverse_name(); name is in lower case.
+ * Returns false, with *address undefined, if there is none. */
+bool reverse_parse(const struct name *name, struct addr *address);
+/* Returns whether a zone is at or below in-addr.arpa or ip6.arpa. */
+bool reverse_is_zone(const struct name *zone);
 
 #endif

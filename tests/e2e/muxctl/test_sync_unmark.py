@@ -7,7 +7,6 @@ import pty
 import re
 import socket
 
-import dns.rdata
 import pytest
 
 import fake
@@ -18,7 +17,6 @@ from mux import muxctl
 from scripted_sync import refuse_updates, zone_server
 from sync_rig import DAY_S, marker, stamp_owner, version
 from wire import ZONE
-from zone import Record
 
 ORIGIN = f"{ZONE}."
 FROM_FIRST = ("--from", "mem-1")
@@ -35,13 +33,7 @@ END_OF_FILE = "\x04"
 
 def add(server, *lines):
     """Each line is "owner ttl type data", with a relative owner."""
-    records = []
-    for line in lines:
-        owner, ttl, rtype, text = line.split(None, 3)
-        rdata = dns.rdata.from_text(wire.IN, rtype, text)
-        records.append(Record(f"{owner}.{ORIGIN}", rdata.rdtype, wire.IN,
-                              int(ttl), rdata))
-    server.zones[ORIGIN] = server.zones[ORIGIN].updated(records)
+    server.edit(*(line.replace(" ", f".{ORIGIN} ", 1) for line in lines))
 
 
 def has(server, text):

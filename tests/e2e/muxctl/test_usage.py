@@ -51,7 +51,7 @@ def test_typing_error_leads_to_one_screen_of_help():
     advice = re.search(r'"ddns-muxctl (.*)"', done.stderr)[1]
     text = muxctl(advice).stdout
     assert text == muxctl("--help").stdout
-    assert re.fullmatch(r"usage: .*\n(\w.*:\n(  .*\n)+){4}.*COMMAND.*\n", text)
+    assert re.fullmatch(r"usage: .*\n(\w.*:\n(  .*\n)+){3}.*COMMAND.*\n", text)
     assert len(text.splitlines()) < 24
 
 

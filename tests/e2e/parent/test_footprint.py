@@ -29,7 +29,8 @@ def libraries(command, pattern):
 
 @without_sanitizers
 def test_only_expected_libraries_are_linked():
-    """Every direct or indirect dependency adds attack surface."""
+    """Every direct or indirect dependency adds attack surface. Jansson, for
+    example, belongs only in ddns-muxctl."""
     direct = libraries(["readelf", "-d"], r"NEEDED.*\[(.*?)\]")
     assert direct - {"libseccomp"} == DIRECT  # libseccomp is optional
     loaded = libraries(["ldd"], r"^\s*(\S+)")

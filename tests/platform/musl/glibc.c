@@ -47,6 +47,8 @@ FORWARD(void *, __memmove_chk, (void *to, const void *from, size_t n),
 FORWARD(void *, __memset_chk, (void *to, int c, size_t n), memset(to, c, n))
 FORWARD(void *, __explicit_bzero_chk, (void *to, size_t n), memset(to, 0, n))
 FORWARD(char *, __strcat_chk, (char *to, const char *from), strcat(to, from))
+FORWARD(char *, __strncpy_chk, (char *to, const char *from, size_t n),
+    strncpy(to, from, n))
 FORWARD(char *, __strdup, (const char *s), strdup(s))
 FORWARD(ssize_t, __read_chk, (int fd, void *to, size_t n), read(fd, to, n))
 FORWARD(FILE *, fopen64, (const char *path, const char *how), fopen(path, how))

@@ -1,0 +1,298 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/cmd_leases.h"
+
+#include <sys/stat.h>
+
+#include <errno.h>
+#include <pwd.h>
+#include <unistd.h>
+
+#include "lib/os/disabled.h"
+#include "lib/os/privs.h"
+#include "muxctl/cmd_compare.h"
+#include "muxctl/ctl_client.h"
+#include "muxctl/ctl_resolve.h"
+#include "muxctl/leases/array.h"
+#include "muxctl/leases/kea_key.h"
+#include "muxctl/leases/listing.h"
+#include "muxctl/leases/removal.h"
+#include "muxctl/leases/resend.h"
+
+#define USER_NAME_SIZE 256
+
+/* For each DHCP server, the paths on Linux and on the BSDs. Older versions of
+ * Kea suggest /tmp, but there any user could pose as Kea. */
+static const char *const usual_sockets[][2] = {
+    {"/run/kea/kea4-ctrl-socket", "/var/run/kea/kea4-ctrl-socket"},
+    {"/run/kea/kea6-ctrl-socket", "/var/run/kea/kea6-ctrl-socket"},
+};
+
+#define NUSUAL_SOCKETS (sizeof(usual_sockets) / sizeof(usual_sockets[0]))
+
+/* The terminal shows a line of progress that has no newline yet. */
+static bool has_open_line;
+
+static void
+end_progress(void)
+{
+	if (has_open_line)
+		fputc('\n', stderr);
+	has_open_line = false;
+}
+
+static void
+show_progress(const char *task, size_t done, size_t total)
+{
+	has_open_line = isatty(STDERR_FILENO);
+	if (has_open_line)
+		fprintf(stderr, "\r%s: %zu of %zu", task, done, total);
+}
+
+static bool
+fail(const char *subject, const char *reason)
+{
+	end_progress();
+	(void)ctl_client_fail(subject, reason);
+	return false;
+}
+
+/* Preparation */
+
+static bool
+may_exist(const char *path)
+{
+	return access(path, F_OK) == 0 || errno != ENOENT;
+}
+
+static void
+add_server(struct survey *survey, const char *path)
+{
+	survey->servers[survey->nservers] =
+	    (struct kea_server){.path = path, .index = survey->nservers};
+	survey->nservers++;
+}
+
+static bool
+find_servers(struct survey *survey, const struct cmd_leases_options *options)
+{
+	size_t i;
+
+	survey->servers = calloc(options->nsockets + NUSUAL_SOCKETS,
+	    sizeof(*survey->servers));
+	if (survey->servers == NULL)
+		return fail("leases", "out of memory");
+	for (i = 0; i < options->nsockets; i++)
+		add_server(survey, options->sockets[i]);
+	for (i = 0; options->nsockets == 0 && i < NUSUAL_SOCKETS; i++) {
+		if (may_exist(usual_sockets[i][0]))
+			add_server(survey, usual_sockets[i][0]);
+		else if (may_exist(usual_sockets[i][1]))
+			add_server(survey, usual_sockets[i][1]);
+	}
+	return survey->nservers > 0 ||
+	       fail("leases", "Kea has no control socket at the usual paths; "
+			      "give the path of its socket if it is running");
+}
+
+/* Fails while the daemon is stopped, since Kea's queue would only fill up. */
+static bool
+check_daemon(const struct conf *conf)
+{
+	if (conf->control_socket[0] != '\0' &&
+	    ctl_client_is_stopped(conf->control_socket))
+		return fail("nothing changed",
+		    "ddns-mux is not running; start it");
+	return true;
+}
+
+/* Drops privileges. Each command to Kea needs a new connection, so the process
+ * must remain a user who can open the sockets. */
+static bool
+become_socket_owner(const struct survey *survey)
+{
+	const struct passwd *owner;
+	char name[USER_NAME_SIZE];
+	uid_t uid = 0;
+	struct stat st;
+	size_t i;
+
+	if (geteuid() != 0)
+		return true;
+	for (i = 0; i < survey->nservers; i++) {
+		const char *path = survey->servers[i].path;
+
+		/* Do not follow a link, by which Kea's user could select root.
+		 */
+		if (lstat(path, &st) == -1)
+			return fail(path, strerror(errno));
+		if (!S_ISSOCK(st.st_mode))
+			return fail(path,
+			    "not a socket; give the \"socket-name\" from Kea's "
+			    "configuration");
+		if (i > 0 && st.st_uid != uid)
+			return fail(path, "the sockets have different owners; "
+					  "run the command once for each");
+		uid = st.st_uid;
+	}
+	if (uid == 0)
+		return true;
+	owner = getpwuid(uid);
+	if (owner == NULL)
+		return fail(survey->servers[0].path,
+		    "its owner has no account on this host; create one");
+	(void)strlcpy(name, owner->pw_name, sizeof(name));
+	return privs_drop(name) || fail("leases", "cannot drop privileges");
+}
+
+/* Does what needs privileges, and then drops them. */
+static bool
+prepare(struct survey *survey, const struct cmd_leases_options *options)
+{
+	const struct conf *conf = survey->judge.conf;
+	bool is_stale;
+
+	survey->judge.enabled =
+	    targets_without(TARGETS_ALL, disabled_load(conf, &is_stale));
+	return find_servers(survey, options) &&
+	       (!options->is_repair || check_daemon(conf)) &&
+	       become_socket_owner(survey);
+}
+
+/* The comparison and the repair */
+
+/* Returns whether a configured name only stands for the zones below it. In case
+ * of doubt it is a zone, whose transfer then reports the fault. */
+static bool
+is_parent_domain(struct session *session, const struct name *name,
+    target_set enabled)
+{
+	target_set all = conf_zone_targets(session->conf, name);
+	struct rr soa;
+	size_t t;
+
+	if (targets_is_empty(all))
+		return true;
+	if (conf_is_synced(session->conf, name) ||
+	    !targets_overlap(all, enabled))
+		return false;
+	session_begin(session, name, all & enabled);
+	TARGETS_FOREACH (t, all & enabled) {
+		int rcode;
+
+		(void)session_request(session, OPCODE_QUERY);
+		rcode = session_exchange(session, t);
+		if (rcode == RCODE_REFUSED)
+			continue;
+		if (!session_is_rcode(rcode) ||
+		    msg_find_answer(session->response, session->response_len,
+			&soa) != MSG_ANSWER_NONE)
+			return false;
+	}
+	return true;
+}
+
+/* Selects the configured zones in which Kea's key may register leases. */
+static bool
+find_zones(struct session *session, struct judge *judge)
+{
+	struct zone_set *zones = &judge->zones;
+	const struct name *zone = NULL;
+	struct name *grown;
+
+	while ((zone = cmd_compare_next_zone(judge->conf, zone)) != NULL) {
+		if (kea_key_best_fit(judge->conf, zone) == KEY_UNFIT ||
+		    is_parent_domain(session, zone, judge->enabled))
+			continue;
+		grown = array_grow(zones->names, zones->count, sizeof(*grown));
+		if (grown == NULL)
+			return fail("leases", "out of memory");
+		zones->names = grown;
+		zones->names[zones->count++] = *zone;
+	}
+	return zones->count > 0 ||
+	       fail("leases", "no zones to compare; list each zone in the "
+			      "\"zones\" of Kea's key");
+}
+
+/* Returns false after an error. Otherwise the survey has what remains. */
+static bool
+repair(struct survey *survey, bool is_confirmed)
+{
+	struct judge *judge = &survey->judge;
+	size_t nobsolete =
+	    finding_count_obsolete(&judge->found, judge->is_forced);
+	size_t nmissing = listing_count(judge, VERDICT_MISSING);
+
+	if (nobsolete == 0 && nmissing == 0)
+		return true;
+	printf("%s records to delete: %zu; missing leases to send again: %zu\n",
+	    judge->is_forced ? "Stale and unleased" : "Stale", nobsolete,
+	    nmissing);
+	if (!ctl_client_confirm(is_confirmed))
+		return true;
+	if (!removal_run(survey))
+		return false;
+	end_progress();
+	/* Keep the unleased records that are left, which nobody has confirmed.
+	 */
+	judge->is_forced = false;
+	/* This also finds a host that returned just before its deletion. */
+	if (!survey_run(survey) || !resend_run(survey) ||
+	    !survey_run_twice(survey))
+		return false;
+	end_progress();
+	puts("After the repair:");
+	listing_print(judge);
+	return true;
+}
+
+static enum cmd_leases_status
+compare(struct survey *survey, const struct cmd_leases_options *options)
+{
+	const struct judge *judge = &survey->judge;
+
+	if (!find_zones(survey->session, &survey->judge) ||
+	    !survey_run_twice(survey))
+		return LEASES_FAILED;
+	if (options->is_json)
+		listing_print_json(judge);
+	else
+		listing_print(judge);
+	if (options->is_repair && !repair(survey, options->is_confirmed))
+		return LEASES_FAILED;
+	if (fflush(stdout) != 0 || ferror(stdout)) {
+		(void)fail("standard output", strerror(errno));
+		return LEASES_FAILED;
+	}
+	if (listing_count(judge, VERDICT_STALE) > 0 ||
+	    listing_count(judge, VERDICT_MISSING) > 0)
+		return LEASES_DIFFER;
+	return LEASES_AGREE;
+}
+
+enum cmd_leases_status
+cmd_leases_run(const struct conf *conf,
+    const struct cmd_leases_options *options)
+{
+	struct survey survey = {.fail = fail,
+	    .show_progress = show_progress,
+	    .judge = {.conf = conf, .is_forced = options->is_forced}};
+	enum cmd_leases_status status = LEASES_FAILED;
+	struct addr_table *addrs = NULL;
+
+	if (prepare(&survey, options)) {
+		addrs = ctl_resolve_targets(conf);
+		if (addrs != NULL)
+			survey.session = session_new(conf, addrs);
+		if (survey.session != NULL)
+			status = compare(&survey, options);
+		else
+			(void)fail("leases",
+			    "out of memory, or libcrypto failed");
+	}
+	session_free(survey.session);
+	addr_table_free(addrs);
+	judge_free(&survey.judge);
+	free(survey.servers);
+	return status;
+}

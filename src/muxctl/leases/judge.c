@@ -1,0 +1,709 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/judge.h"
+
+#include "lib/dns/dns.h"
+#include "lib/dns/rdata.h"
+#include "lib/dns/reverse.h"
+#include "muxctl/leases/array.h"
+#include "muxctl/leases/kea_key.h"
+
+/* A name, and what the targets have there. */
+struct node {
+	struct name name;
+	const struct name *zone; /* NULL if Kea's key cannot update the name */
+	target_set targets; /* those of the zone that are enabled */
+	struct snapshot records;
+};
+
+/* A lease that lacks a record on some target. */
+struct claim {
+	const struct lease *lease;
+	enum finding_reason reason;
+	bool lacks_address, lacks_ptr;
+};
+
+/* The last leases that were granted a name; NULL: none. */
+struct winners {
+	const struct lease *ipv4, *ipv6;
+};
+
+/* Returns the zone of a name, or NULL if Kea's key cannot update the name. */
+static const struct name *
+find_zone(const struct judge *judge, const struct name *name)
+{
+	const struct name *zone = zone_set_find(&judge->zones, name);
+
+	if (zone == NULL || kea_key_next(judge->conf, zone, name, NULL) == NULL)
+		return NULL;
+	return zone;
+}
+
+static struct node
+find_node(const struct judge *judge, struct name name)
+{
+	struct node node = {.name = name,
+	    .zone = find_zone(judge, &name),
+	    .records = snapshot_find(&judge->snapshot, &name)};
+
+	if (node.zone != NULL)
+		node.targets =
+		    judge->enabled & conf_zone_targets(judge->conf, node.zone);
+	return node;
+}
+
+static void
+report(struct judge *judge, const struct finding *finding)
+{
+	judge->has_failed |= !finding_add(&judge->found, finding);
+}
+
+static struct dhcid
+compute_dhcid(struct judge *judge, const struct lease *lease,
+    const struct name *name)
+{
+	struct dhcid dhcid = {{0}};
+
+	judge->has_failed |= !lease_compute_dhcid(lease, name, &dhcid);
+	return dhcid;
+}
+
+/* Returns whether dhcid identifies the client of a lease under this name. */
+static bool
+identifies(struct judge *judge, const struct dhcid *dhcid,
+    const struct lease *lease, const struct name *name)
+{
+	struct dhcid own = compute_dhcid(judge, lease, name);
+
+	return memcmp(dhcid, &own, sizeof(own)) == 0;
+}
+
+/* Returns false unless a target has one DHCID record, as Kea writes it. */
+static bool
+read_dhcid(const struct node *node, size_t target, struct dhcid *dhcid)
+{
+	const struct snapshot_record *record =
+	    snapshot_sole(node->records, target, TYPE_DHCID);
+
+	if (record == NULL || record->rdata_len != LEASE_DHCID_LEN)
+		return false;
+	memcpy(dhcid->rdata, record->rdata, LEASE_DHCID_LEN);
+	return true;
+}
+
+/* Sets the type, host and address of a finding. Returns false if the record
+ * does not associate a name with an address. */
+static bool
+read_record(const struct node *node, const struct snapshot_record *record,
+    struct finding *finding)
+{
+	struct rd rdata;
+
+	rd_init(&rdata, record->rdata, record->rdata_len);
+	finding->type = record->type;
+	if (record->type == TYPE_PTR) {
+		name_read(&rdata, &finding->host);
+		return reverse_parse(&node->name, &finding->address);
+	}
+	finding->host = node->name;
+	return rdata_read_address(record->type, rdata, &finding->address);
+}
+
+/* Returns whether any target has this DHCID at a name, even as an obsolete
+ * record. At a reverse name, it shows that Kea has registered the address. */
+static bool
+has_dhcid(const struct judge *judge, struct name name,
+    const struct dhcid *dhcid)
+{
+	struct snapshot node = snapshot_find(&judge->snapshot, &name);
+
+	return snapshot_match(node, TYPE_DHCID, dhcid->rdata,
+		   LEASE_DHCID_LEN) != NULL;
+}
+
+static bool
+has_reverse_zone(const struct judge *judge, const struct lease *lease)
+{
+	struct name reverse = reverse_name(&lease->address);
+
+	return lease->wants_ptr && find_zone(judge, &reverse) != NULL;
+}
+
+/* Returns whether a host can have this name. No name below a DNAME record can
+ * have records (RFC 6672 2.4). */
+static bool
+is_in_forward_zone(const struct judge *judge, struct name name)
+{
+	const struct name *zone = find_zone(judge, &name);
+	size_t i;
+
+	if (zone == NULL || reverse_is_zone(zone))
+		return false;
+	while (name.len > zone->len) {
+		struct snapshot node;
+
+		name_remove_label(&name);
+		node = snapshot_find(&judge->snapshot, &name);
+		for (i = 0; i < node.count; i++) {
+			if (node.records[i].type == TYPE_DNAME)
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Returns why a lease cannot be compared with DNS, or REASON_CORRECT. */
+static enum finding_reason
+find_obstacle(const struct judge *judge, const struct lease *lease)
+{
+	if (!lease_has_valid_name(lease))
+		return REASON_INVALID_NAME;
+	if (lease->has_unlisted_zone)
+		return REASON_UNLISTED_ZONE;
+	if (lease->wants_address && !is_in_forward_zone(judge, lease->name))
+		return REASON_NO_ZONE;
+	return REASON_CORRECT;
+}
+
+/* Records */
+
+/*
+ * Never take the absence of a lease for its end. Suppose that Kea has lost its
+ * lease file: all hosts keep using their addresses.
+ * Test: test_rules, "no lease".
+ */
+static enum finding_reason
+judge_without_proof(const struct judge *judge, const struct finding *record,
+    enum finding_reason unleased)
+{
+	return lease_is_in_pool(&judge->config, &record->address)
+		   ? unleased
+		   : REASON_UNKNOWN;
+}
+
+static int
+compare_name(const void *name, const void *element)
+{
+	const struct lease *const *lease = element;
+
+	return name_cmp(name, &(*lease)->name);
+}
+
+/* Returns whether an address record may have been written after Kea's update
+ * for an active lease of its owner, and thus by hand. */
+static bool
+may_be_edited(struct judge *judge, const struct finding *record)
+{
+	size_t i = array_find(&record->host, judge->by_name, judge->nleases,
+	    sizeof(struct lease *), compare_name);
+
+	if (has_dhcid(judge, reverse_name(&record->address), &record->dhcid))
+		return false;
+	for (; i < judge->nleases &&
+	       name_eq(&judge->by_name[i]->name, &record->host);
+	     i++) {
+		const struct lease *lease = judge->by_name[i];
+
+		if (has_reverse_zone(judge, lease)
+			? has_dhcid(judge, reverse_name(&lease->address),
+			      &record->dhcid)
+			: identifies(judge, &record->dhcid, lease,
+			      &lease->name))
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether a lease with another name proves that a record is stale. */
+static bool
+supersedes(struct judge *judge, const struct lease *lease,
+    const struct finding *record)
+{
+	const struct name *domain = &lease->scope->suffix;
+	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
+
+	/*
+	 * Doubt a lease from before Kea's start, unless DNS confirms it.
+	 * Suppose that the lease file is from a backup: the record is the newer
+	 * one. Test: test_rules, "restored lease".
+	 */
+	if (lease->predates_start &&
+	    !has_dhcid(judge, reverse_name(&lease->address), &dhcid))
+		return false;
+	if (record->type == TYPE_PTR)
+		return true;
+	/*
+	 * Stay within the zone of the subnet. Suppose that a branch office uses
+	 * the same private addresses, with a zone of its own.
+	 * Test: test_rules, "same address at another site".
+	 */
+	if (name_is_root(domain))
+		domain = &lease->name;
+	if (zone_set_find(&judge->zones, domain) !=
+	    zone_set_find(&judge->zones, &record->host))
+		return false;
+	return !may_be_edited(judge, record);
+}
+
+static enum finding_reason
+judge_by_lease(struct judge *judge, const struct finding *record,
+    const struct lease *lease)
+{
+	bool is_wanted =
+	    record->type == TYPE_PTR ? lease->wants_ptr : lease->wants_address;
+	bool is_owner;
+
+	if (lease->state != LEASE_ENDED && name_eq(&lease->name, &record->host))
+		return is_wanted ? REASON_CORRECT : REASON_UNKNOWN;
+	/* Kea erases the name of an ended lease, but keeps its identifier. */
+	is_owner = identifies(judge, &record->dhcid, lease, &record->host);
+	if (lease->state == LEASE_ENDED)
+		return is_owner ? REASON_ENDED
+				: judge_without_proof(judge, record,
+				      REASON_NO_LEASE);
+	/* Another name beside the lease's own DHCID is an edit by hand. */
+	if (identifies(judge, &record->dhcid, lease, &lease->name) ||
+	    has_dhcid(judge, lease->name, &record->dhcid))
+		return REASON_UNKNOWN;
+	/*
+	 * Require a name that Kea can register. Suppose that the leases were
+	 * imported without their names: the records are still in use.
+	 * Test: test_rules, "imported without its name".
+	 */
+	if (is_wanted && find_obstacle(judge, lease) == REASON_CORRECT &&
+	    supersedes(judge, lease, record))
+		return REASON_REASSIGNED;
+	return is_owner
+		   ? REASON_UNKNOWN
+		   : judge_without_proof(judge, record, REASON_OTHER_LEASE);
+}
+
+enum finding_reason
+judge_record(struct judge *judge, const struct finding *record,
+    struct lease_list leases)
+{
+	enum finding_reason reason;
+	size_t i;
+
+	if (leases.count == 0)
+		return judge_without_proof(judge, record, REASON_NO_LEASE);
+	/* If several DHCP servers know the address, they must agree. */
+	reason = judge_by_lease(judge, record, &leases.leases[0]);
+	for (i = 1; i < leases.count; i++) {
+		if (judge_by_lease(judge, record, &leases.leases[i]) != reason)
+			return REASON_UNKNOWN;
+	}
+	return judge->has_failed ? REASON_UNKNOWN : reason;
+}
+
+static bool
+is_equal_on_all_targets(const struct node *node)
+{
+	size_t i;
+
+	for (i = 0; i < node->records.count; i++) {
+		if (node->records.records[i].targets != node->targets)
+			return false;
+	}
+	return true;
+}
+
+/* Judges an A, AAAA or PTR record on these targets. Returns false if it could
+ * not be judged on any. */
+static bool
+judge_on_targets(struct judge *judge, const struct node *node,
+    struct snapshot_record *record, target_set targets)
+{
+	struct finding finding = {.reason = REASON_UNKNOWN};
+	bool is_judged = false;
+	size_t t;
+
+	if (!read_record(node, record, &finding))
+		return false;
+	TARGETS_FOREACH (t, targets) {
+		/* Kea never writes two records of one type. */
+		if (snapshot_sole(node->records, t, record->type) != record ||
+		    !read_dhcid(node, t, &finding.dhcid))
+			continue;
+		finding.reason = judge_record(judge, &finding,
+		    lease_find(&judge->leases, &finding.address));
+		if (finding.reason == REASON_UNKNOWN)
+			continue;
+		is_judged = true;
+		if (finding.reason == REASON_CORRECT)
+			continue;
+		report(judge, &finding);
+		if (finding_is_obsolete(&finding, judge->is_forced))
+			targets_add(&record->obsolete, t);
+	}
+	return is_judged;
+}
+
+/* Marks a target's DHCID record as obsolete if no other record is left, and
+ * copies it to *dhcid. Returns whether it did. */
+static bool
+discard_lone_dhcid(const struct node *node, size_t target, struct dhcid *dhcid)
+{
+	struct snapshot_record *last =
+	    snapshot_sole(node->records, target, TYPE_ANY);
+
+	if (last == NULL || !read_dhcid(node, target, dhcid))
+		return false;
+	targets_add(&last->obsolete, target);
+	return true;
+}
+
+/* Judges the records that stand beside a DHCID record. Returns whether all of
+ * them have the types that Kea writes. */
+static bool
+judge_beside_dhcid(struct judge *judge, const struct node *node,
+    target_set targets)
+{
+	target_set having_dhcid = TARGETS_EMPTY;
+	bool has_only_lease_types = true;
+	size_t i;
+
+	for (i = 0; i < node->records.count; i++) {
+		if (node->records.records[i].type == TYPE_DHCID)
+			having_dhcid |= node->records.records[i].targets;
+	}
+	for (i = 0; i < node->records.count; i++) {
+		struct snapshot_record *record = &node->records.records[i];
+		uint16_t type = record->type;
+
+		if (type == TYPE_DHCID ||
+		    !targets_overlap(record->targets, having_dhcid))
+			continue;
+		if (type != TYPE_A && type != TYPE_AAAA && type != TYPE_PTR)
+			has_only_lease_types = false;
+		else if (!judge_on_targets(judge, node, record, targets))
+			judge->nunjudged++;
+	}
+	return has_only_lease_types;
+}
+
+static void
+judge_node(struct judge *judge, const struct node *node)
+{
+	struct finding lone = {.reason = REASON_LONE_DHCID,
+	    .type = TYPE_DHCID,
+	    .host = node->name};
+	bool is_synced =
+	    node->zone != NULL && conf_is_synced(judge->conf, node->zone);
+	size_t end, i = judge->found.count, t;
+	target_set targets = node->targets, lone_before = TARGETS_EMPTY;
+	bool frees_name = false;
+
+	/*
+	 * Wait until sync has made the targets equal. Suppose that the operator
+	 * has just deleted the DHCID on the edit source, to keep the name.
+	 * Test: test_rules, "synced targets differ".
+	 */
+	if (is_synced && !is_equal_on_all_targets(node))
+		targets = TARGETS_EMPTY;
+	TARGETS_FOREACH (t, targets) {
+		if (snapshot_count(node->records, t, TYPE_ANY) == 1)
+			targets_add(&lone_before, t);
+	}
+	if (!judge_beside_dhcid(judge, node, targets))
+		return;
+	/* A DHCID goes with the last record, unless it was alone already. */
+	end = judge->found.count;
+	TARGETS_FOREACH (t, targets) {
+		if (!discard_lone_dhcid(node, t, &lone.dhcid))
+			continue;
+		if (targets_contain(lone_before, t))
+			report(judge, &lone);
+		else
+			frees_name = true;
+	}
+	for (; i < end; i++)
+		judge->found.findings[i].frees_name = frees_name;
+}
+
+static void
+judge_records(struct judge *judge)
+{
+	size_t i = 0;
+
+	while (i < judge->snapshot.count) {
+		const struct snapshot_record *first =
+		    &judge->snapshot.records[i];
+		struct name owner = {.len = (uint8_t)first->owner_len};
+		struct node node;
+
+		memcpy(owner.data, first->owner, owner.len);
+		node = find_node(judge, owner);
+		judge_node(judge, &node);
+		i += node.records.count;
+	}
+}
+
+/* Leases */
+
+/* Returns a finding about the A or AAAA record of a lease. */
+static struct finding
+address_finding(const struct lease *lease, enum finding_reason reason)
+{
+	bool is_ipv4 = lease->address.sa.sa_family == AF_INET;
+
+	return (struct finding){.reason = reason,
+	    .type = is_ipv4 ? TYPE_A : TYPE_AAAA,
+	    .host = lease->name,
+	    .address = lease->address};
+}
+
+static bool
+owns(struct judge *judge, const struct lease *lease, const struct node *node,
+    size_t target)
+{
+	struct dhcid dhcid;
+
+	return read_dhcid(node, target, &dhcid) &&
+	       identifies(judge, &dhcid, lease, &lease->name);
+}
+
+/* Returns whether the address at a lease's name is the one from before its
+ * reservation. Kea sends no update if only an IPv4 address changes. */
+static bool
+has_previous_address(struct judge *judge, const struct lease *lease,
+    const struct node *node, size_t target)
+{
+	const struct snapshot_record *record =
+	    snapshot_sole(node->records, target, TYPE_A);
+	const struct lease_scope *subnet = lease->scope;
+	struct lease_list holders;
+	struct dhcid dhcid;
+	size_t i;
+	struct finding old;
+
+	while (subnet->is_pool)
+		subnet--;
+	if (record == NULL || !read_record(node, record, &old) ||
+	    !lease_scope_contains(subnet, &old.address))
+		return false;
+	if (!owns(judge, lease, node, target) ||
+	    !lease_is_reserved(&judge->config, lease))
+		return false;
+	/* Another DHCP server may have leased that address to the host since.
+	 */
+	holders = lease_find(&judge->leases, &old.address);
+	for (i = 0; i < holders.count; i++) {
+		if (name_eq(&holders.leases[i].name, &lease->name))
+			return false;
+	}
+	/*
+	 * Require a sign that Kea wrote the address. Suppose that the operator
+	 * has pointed the name of a reserved host at another machine.
+	 * Test: test_rules, "reserved, and edited by hand".
+	 */
+	(void)read_dhcid(node, target, &dhcid);
+	if (has_dhcid(judge, reverse_name(&lease->address), &dhcid))
+		return false;
+	if (!has_reverse_zone(judge, lease))
+		return lease_is_in_pool(&judge->config, &old.address);
+	return has_dhcid(judge, reverse_name(&old.address), &dhcid);
+}
+
+/* Sets the reason of a claim, unless its name is known to be taken. */
+static void
+set_reason(struct claim *claim, enum finding_reason reason)
+{
+	if (finding_verdict(claim->reason) == VERDICT_MISSING)
+		claim->reason = reason;
+}
+
+/* Predicts what Kea's update of the host name would do (RFC 4703 5.3). */
+static void
+check_forward(struct judge *judge, struct claim *claim)
+{
+	const struct lease *lease = claim->lease;
+	struct finding wanted = address_finding(lease, REASON_ABSENT);
+	struct rd rdata = finding_record(&wanted).rdata;
+	struct node node = find_node(judge, lease->name);
+	size_t t;
+
+	claim->lacks_address = node.zone == NULL;
+	TARGETS_FOREACH (t, node.targets) {
+		bool has_own = snapshot_has(node.records, t, wanted.type,
+		    rdata.base, rdata.end);
+		bool has_other = snapshot_count(node.records, t, wanted.type) >
+				 (has_own ? 1 : 0);
+
+		claim->lacks_address |= !has_own;
+		if (snapshot_count(node.records, t, TYPE_ANY) == 0)
+			continue;
+		if (snapshot_count(node.records, t, TYPE_DHCID) == 0)
+			set_reason(claim, REASON_STATIC_NAME);
+		else if (lease->scope->needs_own_dhcid &&
+			 !owns(judge, lease, &node, t))
+			set_reason(claim, REASON_OTHER_CLIENT);
+		else if (has_other)
+			set_reason(claim,
+			    has_previous_address(judge, lease, &node, t)
+				? REASON_RESERVED
+				: REASON_OTHER_ADDRESS);
+	}
+}
+
+/* Predicts what Kea's update of the reverse name would do. It has no
+ * prerequisite, and replaces all PTR records (RFC 4703 5.4). */
+static void
+check_reverse(struct judge *judge, struct claim *claim)
+{
+	const struct lease *lease = claim->lease;
+	struct node node = find_node(judge, reverse_name(&lease->address));
+	size_t t;
+
+	claim->lacks_ptr = node.zone == NULL && lease->has_unlisted_zone;
+	if (node.zone == NULL && claim->reason == REASON_ABSENT)
+		set_reason(claim, REASON_NO_REVERSE_ZONE);
+	TARGETS_FOREACH (t, node.targets) {
+		bool has_own = snapshot_has(node.records, t, TYPE_PTR,
+		    lease->name.data, lease->name.len);
+
+		/* Kea does not follow a classless delegation (RFC 2317 4). */
+		if (snapshot_count(node.records, t, TYPE_CNAME) > 0)
+			continue;
+		claim->lacks_ptr |= !has_own;
+		if (snapshot_count(node.records, t, TYPE_PTR) >
+		    (has_own ? 1 : 0))
+			set_reason(claim, REASON_OTHER_PTR);
+	}
+}
+
+/* Fills in the claim of a lease. Returns whether it lacks a record. */
+static bool
+make_claim(struct judge *judge, const struct lease *lease, struct claim *claim)
+{
+	enum finding_reason obstacle = find_obstacle(judge, lease);
+
+	*claim = (struct claim){.lease = lease,
+	    .reason = obstacle == REASON_CORRECT ? REASON_ABSENT : obstacle};
+	if (lease->wants_address)
+		check_forward(judge, claim);
+	if (lease->wants_ptr)
+		check_reverse(judge, claim);
+	return claim->lacks_address || claim->lacks_ptr;
+}
+
+/* Returns whether a lease cannot have its name once winner, which may be NULL,
+ * is registered. */
+static bool
+is_rival(struct judge *judge, const struct lease *lease,
+    const struct lease *winner)
+{
+	struct dhcid dhcid;
+
+	if (winner == NULL || !name_eq(&lease->name, &winner->name))
+		return false;
+	if (lease->address.sa.sa_family == winner->address.sa.sa_family)
+		return addr_cmp(&lease->address, &winner->address) != 0;
+	dhcid = compute_dhcid(judge, winner, &winner->name);
+	return lease->scope->needs_own_dhcid &&
+	       !identifies(judge, &dhcid, lease, &lease->name);
+}
+
+/* Of the leases that compete for a name, lets the first claim have it. One that
+ * only its PTR record holds back competes too, since the host is there. */
+static void
+resolve_rivals(struct judge *judge, struct claim *claim,
+    struct winners *winners)
+{
+	const struct lease *lease = claim->lease;
+	bool can_have_name =
+	    finding_verdict(claim->reason) == VERDICT_MISSING ||
+	    claim->reason == REASON_OTHER_PTR;
+
+	if (!lease->wants_address || !can_have_name)
+		return;
+	if (is_rival(judge, lease, winners->ipv4) ||
+	    is_rival(judge, lease, winners->ipv6))
+		set_reason(claim, REASON_NEWER_LEASE);
+	else if (lease->address.sa.sa_family == AF_INET)
+		winners->ipv4 = lease;
+	else
+		winners->ipv6 = lease;
+}
+
+static void
+judge_leases(struct judge *judge)
+{
+	struct winners winners = {NULL, NULL};
+	size_t i;
+
+	for (i = 0; i < judge->nleases; i++) {
+		struct finding finding;
+		struct claim claim;
+
+		if (!make_claim(judge, judge->by_name[i], &claim))
+			continue;
+		resolve_rivals(judge, &claim, &winners);
+		finding = address_finding(claim.lease, claim.reason);
+		if (claim.lacks_address)
+			report(judge, &finding);
+		finding.type = TYPE_PTR;
+		if (claim.lacks_ptr)
+			report(judge, &finding);
+	}
+}
+
+/* The whole comparison */
+
+static int
+compare_by_name(const void *left, const void *right)
+{
+	const struct lease *first = *(const struct lease *const *)left;
+	const struct lease *second = *(const struct lease *const *)right;
+	int order = name_cmp(&first->name, &second->name);
+
+	if (order != 0)
+		return order;
+	if (first->renewed_s != second->renewed_s)
+		return first->renewed_s > second->renewed_s ? -1 : 1;
+	return addr_cmp(&first->address, &second->address);
+}
+
+static void
+index_by_name(struct judge *judge)
+{
+	size_t i;
+
+	for (i = 0; i < judge->leases.count; i++) {
+		const struct lease *lease = &judge->leases.leases[i], **grown;
+
+		if (!lease->wants_address && !lease->wants_ptr)
+			continue;
+		grown = array_grow(judge->by_name, judge->nleases,
+		    sizeof(struct lease *));
+		if (grown == NULL) {
+			judge->has_failed = true;
+			break;
+		}
+		judge->by_name = grown;
+		judge->by_name[judge->nleases++] = lease;
+	}
+	array_sort(judge->by_name, judge->nleases, sizeof(struct lease *),
+	    compare_by_name);
+}
+
+void
+judge_all(struct judge *judge)
+{
+	judge->found.count = judge->nleases = judge->nunjudged = 0;
+	index_by_name(judge);
+	judge_records(judge);
+	judge_leases(judge);
+	finding_sort(&judge->found);
+}
+
+void
+judge_free(struct judge *judge)
+{
+	snapshot_free(&judge->snapshot);
+	free(judge->found.findings);
+	free(judge->leases.leases);
+	free(judge->config.scopes);
+	free(judge->config.reservations);
+	free(judge->zones.names);
+	free(judge->by_name);
+}

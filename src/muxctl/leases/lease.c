@@ -1,0 +1,113 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/lease.h"
+
+#include "lib/dns/dns.h"
+#include "muxctl/leases/array.h"
+
+#define DIGEST_SHA256 1 /* RFC 4701 3.4 */
+
+static int
+compare_address(const void *address, const void *element)
+{
+	const struct lease *lease = element;
+
+	return addr_cmp(address, &lease->address);
+}
+
+static int
+compare_leases(const void *first, const void *second)
+{
+	const struct lease *lease = first;
+
+	return compare_address(&lease->address, second);
+}
+
+void
+lease_sort(struct lease_list *list)
+{
+	array_sort(list->leases, list->count, sizeof(*list->leases),
+	    compare_leases);
+}
+
+struct lease_list
+lease_find(const struct lease_list *list, const struct addr *address)
+{
+	size_t first = array_find(address, list->leases, list->count,
+	    sizeof(*list->leases), compare_address);
+	size_t end = first;
+
+	while (end < list->count &&
+	       compare_address(address, &list->leases[end]) == 0)
+		end++;
+	return (struct lease_list){
+	    end > first ? &list->leases[first] : NULL, end - first};
+}
+
+bool
+lease_scope_contains(const struct lease_scope *scope,
+    const struct addr *address)
+{
+	return addr_cmp(&scope->first, address) <= 0 &&
+	       addr_cmp(address, &scope->last) <= 0;
+}
+
+bool
+lease_is_in_pool(const struct lease_config *config, const struct addr *address)
+{
+	size_t i;
+
+	for (i = 0; i < config->nscopes; i++) {
+		const struct lease_scope *scope = &config->scopes[i];
+
+		if (scope->is_pool && lease_scope_contains(scope, address))
+			return scope->sends_updates;
+	}
+	return false;
+}
+
+bool
+lease_is_reserved(const struct lease_config *config, const struct lease *lease)
+{
+	size_t i;
+
+	for (i = 0; i < config->nreservations; i++) {
+		if (addr_cmp(&config->reservations[i], &lease->address) == 0)
+			return true;
+	}
+	return !lease->scope->is_pool;
+}
+
+bool
+lease_has_valid_name(const struct lease *lease)
+{
+	const uint8_t *label = lease->name.data;
+	size_t nlabels = 0, i;
+
+	for (; label[0] != 0; label += label[0] + 1, nlabels++) {
+		for (i = 1; i <= label[0]; i++) {
+			bool is_inner_hyphen =
+			    label[i] == '-' && i > 1 && i < label[0];
+
+			if (!dns_is_letter_or_digit(label[i]) &&
+			    !is_inner_hyphen)
+				return false;
+		}
+	}
+	return nlabels > 1;
+}
+
+bool
+lease_compute_dhcid(const struct lease *lease, const struct name *name,
+    struct dhcid *dhcid)
+{
+	uint8_t input[LEASE_IDENTIFIER_MAX + NAME_LEN_MAX];
+	struct wr writer;
+
+	memcpy(input, lease->identifier, lease->identifier_len);
+	memcpy(input + lease->identifier_len, name->data, name->len);
+	wr_init(&writer, dhcid->rdata, sizeof(dhcid->rdata));
+	wr_u16(&writer, lease->identifier_type);
+	wr_u8(&writer, DIGEST_SHA256);
+	return hmac_plain_sha256(input, lease->identifier_len + name->len,
+	    dhcid->rdata + writer.pos);
+}

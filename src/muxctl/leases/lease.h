@@ -1,0 +1,95 @@
+/* SPDX-License-Identifier: ISC */
+/* The leases of Kea's DHCP servers, and their address ranges. No I/O. */
+#ifndef MUXCTL_LEASES_LEASE_H
+#define MUXCTL_LEASES_LEASE_H
+
+#include "lib/base/addr.h"
+#include "lib/dns/hmac.h"
+
+/* An identifier type, a digest type and a digest (RFC 4701 3.1). */
+#define LEASE_DHCID_LEN (2 + 1 + HMAC_SHA256_LEN)
+#define LEASE_IDENTIFIER_MAX 255 /* octets of a DHCPv4 option */
+
+/* Identifier types of a DHCID (RFC 4701 3.3). */
+enum { DHCID_HARDWARE_ADDRESS, DHCID_CLIENT_ID, DHCID_DUID };
+
+/* The RDATA of a DHCID record with a SHA-256 digest. */
+struct dhcid {
+	uint8_t rdata[LEASE_DHCID_LEN];
+};
+
+/* A subnet or a pool, with the settings that are in effect there. */
+struct lease_scope {
+	struct addr first, last;
+	size_t server; /* the index of its DHCP server */
+	uint32_t subnet_id;
+	struct name suffix; /* "ddns-qualifying-suffix"; the root if empty */
+	bool is_pool;
+	bool sends_updates;
+	bool needs_own_dhcid; /* no client may take the name of another */
+};
+
+/* The configuration of all DHCP servers. Zeroed memory is empty. */
+struct lease_config {
+	struct lease_scope *scopes; /* each subnet is followed by its pools */
+	size_t nscopes;
+	struct addr *reservations; /* IPv4; none from a host database */
+	size_t nreservations;
+};
+
+/* What a lease says about the records of its address. */
+enum lease_state {
+	/* Nothing: it is declined, is expired but not yet reclaimed, or is in a
+	 * scope that sends no updates. */
+	LEASE_UNDECIDED,
+	LEASE_ACTIVE,
+	LEASE_ENDED /* reclaimed or released */
+};
+
+/* The lease of one address. */
+struct lease {
+	struct addr address;
+	enum lease_state state;
+	/* Its pool, or else its subnet. May be NULL if LEASE_UNDECIDED. */
+	const struct lease_scope *scope;
+	uint64_t renewed_s; /* Unix time */
+	bool predates_start; /* it was last renewed before its server started */
+	struct name name; /* in lower case; the root if it cannot be parsed */
+	/* It is active and has a name, and Kea writes this record for it. */
+	bool wants_address, wants_ptr;
+	/* One of those records is in a zone that was not transferred. */
+	bool has_unlisted_zone;
+	uint16_t identifier_type;
+	size_t identifier_len;
+	uint8_t identifier[LEASE_IDENTIFIER_MAX];
+};
+
+/* Leases. Each server may have one for the same address. */
+struct lease_list {
+	struct lease *leases;
+	size_t count;
+};
+
+/* Sorts the leases by address. */
+void lease_sort(struct lease_list *list);
+/* Returns the part of a sorted list that has this address. It may be empty. */
+struct lease_list lease_find(const struct lease_list *list,
+    const struct addr *address);
+/* Returns whether address is in the range of a scope. */
+bool lease_scope_contains(const struct lease_scope *scope,
+    const struct addr *address);
+/* Returns whether address is in a pool that sends updates. */
+bool lease_is_in_pool(const struct lease_config *config,
+    const struct addr *address);
+/* Returns whether an active lease is for a reserved address. */
+bool lease_is_reserved(const struct lease_config *config,
+    const struct lease *lease);
+/* Returns whether the lease has a valid host name with a domain (RFC 1123 2.1).
+ * BIND refuses an address record at any other name. */
+bool lease_has_valid_name(const struct lease *lease);
+/* Computes the DHCID of the lease's client for a lower-case name (RFC 4701
+ * 3.5). Returns false if libcrypto fails. */
+bool lease_compute_dhcid(const struct lease *lease, const struct name *name,
+    struct dhcid *dhcid);
+
+#endif

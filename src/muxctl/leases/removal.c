@@ -1,0 +1,225 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/removal.h"
+
+#include <stdlib.h>
+
+#include "lib/base/mono.h"
+#include "lib/dns/text.h"
+#include "lib/net/sock.h"
+#include "lib/os/endpoint.h"
+#include "muxctl/leases/kea_key.h"
+
+/* One update, and where it is sent. */
+struct update {
+	const struct conf_client *key;
+	struct addr listener;
+	struct builder builder;
+	uint8_t request[DNS_MSG_MAX], wire[DNS_MSG_MAX];
+};
+
+struct removal {
+	struct survey *survey;
+	struct update update;
+	struct lease_list leases; /* of one address */
+	bool is_silent[]; /* by zone: a deletion got no response */
+};
+
+/* Selects Kea's key for a name, and its listener. Returns an error, or NULL. */
+static const char *
+select_key(const struct conf *conf, const struct name *zone,
+    const struct name *owner, struct update *update)
+{
+	const struct conf_client *key = NULL;
+	struct addr listener, source;
+	size_t count = 0;
+
+	while ((key = kea_key_next(conf, zone, owner, key)) != NULL) {
+		bool is_usable = endpoint_find_listener(conf, key, &listener) &&
+				 endpoint_find_source(&listener, &source) &&
+				 prefix_set_covers(&key->sources, &source);
+
+		if (is_usable && count++ == 0) {
+			update->key = key;
+			update->listener = listener;
+		}
+	}
+	if (count == 0)
+		return "not deleted: no key for leases allows this host; check "
+		       "the \"sources\" and \"types\" of Kea's key";
+	if (count > 1 && kea_key_best_fit(conf, zone) == KEY_GENERAL)
+		return "not deleted: several keys may be Kea's; give its key "
+		       "types = [ \"default\", \"DHCID\" ]";
+	return NULL;
+}
+
+/* Writes an update that deletes one record, if its RRset and the DHCID are
+ * unchanged. A DHCID is deleted only after the lease's other records. */
+static void
+write_update(struct update *update, const struct name *zone,
+    const struct finding *finding)
+{
+	static const uint16_t types[] = {TYPE_A, TYPE_AAAA, TYPE_PTR};
+	struct rr record = finding_record(finding), dhcid = record;
+	struct rr absent = {.owner = record.owner, .class = CLASS_NONE};
+	struct builder *builder = &update->builder;
+	size_t i;
+
+	builder_init(builder, update->request, OPCODE_UPDATE, zone, TYPE_SOA);
+	dhcid.type = TYPE_DHCID;
+	rd_init(&dhcid.rdata, finding->dhcid.rdata, LEASE_DHCID_LEN);
+	builder_add(builder, MSG_PREREQ, &dhcid);
+	if (record.type == TYPE_DHCID) {
+		for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
+			absent.type = types[i];
+			builder_add(builder, MSG_PREREQ, &absent);
+		}
+	} else {
+		builder_add(builder, MSG_PREREQ, &record);
+	}
+	record.class = CLASS_NONE;
+	builder_add(builder, MSG_UPDATE, &record);
+}
+
+/* Signs and sends the update, and waits for its response. Does not retry, since
+ * the host may have returned by then. */
+static void
+exchange(struct update *update, int fd, struct hmac *hmac, uint64_t timeout_us,
+    struct forward_response *response)
+{
+	struct forward_state sent = {
+	    .id = (uint16_t)arc4random(), .time_signed = wall_s()};
+	struct request request;
+	struct forward_context expected = {
+	    &request, &update->key->tsig, hmac, &sent, sent.time_signed};
+	struct pollfd pfd = {.fd = fd, .events = POLLIN};
+	ssize_t received;
+	size_t len;
+
+	if (!metadata_end_request(&update->builder, &request))
+		return;
+	len = forward_write(&request, expected.tsig, hmac, &sent, update->wire);
+	if (len == 0 || sock_send(fd, update->wire, len) == -1)
+		return;
+	sock_poll(&pfd, 1, mono_us() + timeout_us);
+	received = sock_receive(fd, update->wire, sizeof(update->wire));
+	if (received > 0)
+		forward_check_response(&expected, update->wire,
+		    (size_t)received, response);
+}
+
+/* Uses UDP, as Kea does, because the daemon need not listen on TCP. */
+static struct forward_response
+send_update(const struct conf *conf, struct update *update)
+{
+	struct forward_response response = {.kind = FORWARD_NO_RESPONSE};
+	uint64_t timeout_us = conf_max_timeout_us(conf) +
+			      UINT64_C(1000) * conf->client_deadline_ms;
+	int fd = sock_connect_udp(&update->listener, NULL);
+	struct hmac *hmac;
+
+	if (fd == -1)
+		return response;
+	if (conf_tsig_hmac(&update->key->tsig, &hmac))
+		exchange(update, fd, hmac, timeout_us, &response);
+	hmac_free(hmac);
+	sock_close(fd);
+	return response;
+}
+
+/* Deletes one record. Returns false if the update has failed. */
+static bool
+delete_record(struct removal *removal, const struct finding *finding)
+{
+	const struct survey *survey = removal->survey;
+	const struct zone_set *zones = &survey->judge.zones;
+	struct name owner = finding_record(finding).owner;
+	const struct name *zone = zone_set_find(zones, &owner);
+	bool *is_silent = &removal->is_silent[zone - zones->names];
+	char name[NAME_TEXT_MAX], text[LOG_LINE_MAX];
+	struct forward_response response;
+	const char *error;
+
+	/* Wait for only one timeout per zone, and go on with the others. */
+	if (*is_silent)
+		return false;
+	error = select_key(survey->judge.conf, zone, &owner, &removal->update);
+	if (error != NULL)
+		return survey->fail(name_text(&owner, name), error);
+	write_update(&removal->update, zone, finding);
+	response = send_update(survey->judge.conf, &removal->update);
+	*is_silent = response.kind != FORWARD_VALID;
+	if (*is_silent)
+		return survey->fail(name_text(zone, name),
+		    "no valid response to a deletion; see \"ddns-muxctl "
+		    "status\"");
+	/* A prerequisite fails if the name has changed, or on the targets that
+	 * never had the record. The next survey shows what is left. */
+	if (response.rcode == RCODE_NOERROR ||
+	    response.rcode == RCODE_NXRRSET || response.rcode == RCODE_YXRRSET)
+		return true;
+	snprintf(text, sizeof(text),
+	    "deletion failed (%s); see \"ddns-muxctl status\"",
+	    rcode_text(response.rcode));
+	return survey->fail(name_text(&owner, name), text);
+}
+
+/* Deletes a record, and then its DHCID. Returns false if a DHCP server fails.
+ */
+static bool
+delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
+{
+	struct finding dhcid = {.type = TYPE_DHCID,
+	    .host = finding_record(finding).owner,
+	    .dhcid = finding->dhcid};
+	struct survey *survey = removal->survey;
+	size_t i;
+
+	/*
+	 * Read the lease again. Suppose that the host has returned while the
+	 * operator was reading: its records are the same, but are in use now.
+	 * Test: test_change_during_the_prompt_is_respected.
+	 */
+	removal->leases.count = 0;
+	for (i = 0; i < survey->nservers; i++) {
+		struct kea_server *server = &survey->servers[i];
+
+		if (!kea_control_read_lease(server, &survey->judge.config,
+			&finding->address, &removal->leases))
+			return survey->fail(server->path, server->error);
+	}
+	if (judge_record(&survey->judge, finding, removal->leases) !=
+	    finding->reason)
+		return true;
+	if (delete_record(removal, finding) && finding->frees_name)
+		(void)delete_record(removal, &dhcid);
+	return true;
+}
+
+bool
+removal_run(struct survey *survey)
+{
+	const struct judge *judge = &survey->judge;
+	struct removal *removal =
+	    calloc(1, sizeof(*removal) + judge->zones.count * sizeof(bool));
+	size_t total = finding_count_obsolete(&judge->found, judge->is_forced);
+	size_t done = 0, i;
+	bool ok = true;
+
+	if (removal == NULL)
+		return survey->fail("leases", "out of memory");
+	removal->survey = survey;
+	for (i = 0; ok && i < judge->found.count; i++) {
+		const struct finding *finding = &judge->found.findings[i];
+
+		if (!finding_is_obsolete(finding, judge->is_forced))
+			continue;
+		survey->show_progress("Deleting records", ++done, total);
+		if (finding->type == TYPE_DHCID)
+			(void)delete_record(removal, finding);
+		else
+			ok = delete_if_still_obsolete(removal, finding);
+	}
+	free(removal->leases.leases);
+	free(removal);
+	return ok;
+}

@@ -1,0 +1,242 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/resend.h"
+
+#include "lib/base/mono.h"
+#include "lib/net/sock.h"
+#include "muxctl/leases/array.h"
+
+#define WINDOW 256 /* leases; a quarter of the queue of kea-dhcp-ddns */
+#define SEND_INTERVAL_US 5000 /* protects its socket buffer */
+#define SURVEY_INTERVAL_US 1000000
+#define STALL_TIMEOUT_US 10000000
+
+/* A missing lease. */
+struct entry {
+	struct addr address;
+	size_t group; /* stands for its scope and its forward zone */
+	size_t rank; /* its position within the group */
+	bool is_in_flight; /* it was sent, and is still missing */
+	size_t number; /* counts the leases that were sent, from 1 */
+};
+
+/* The missing leases, in the order in which they are sent. */
+struct resend {
+	struct survey *survey;
+	struct entry *entries;
+	size_t count;
+	size_t next; /* the first that has not had its turn */
+	size_t nsent;
+	size_t ndequeued; /* of those, known to have left the queue */
+	size_t nin_flight;
+	struct lease_list rivals; /* those with the name of the current one */
+	uint64_t progress_us; /* when the last one was sent, or appeared */
+};
+
+/* Returns the lease of an address that wants records, or NULL. */
+static const struct lease *
+find_lease(const struct judge *judge, const struct addr *address)
+{
+	struct lease_list list = lease_find(&judge->leases, address);
+	size_t i;
+
+	for (i = 0; i < list.count; i++) {
+		if (list.leases[i].wants_address || list.leases[i].wants_ptr)
+			return &list.leases[i];
+	}
+	return NULL;
+}
+
+/* Accepts NULL. */
+static bool
+is_missing(const struct judge *judge, const struct lease *lease)
+{
+	const struct finding *finding =
+	    lease != NULL ? finding_of_lease(&judge->found, lease) : NULL;
+
+	return finding != NULL &&
+	       finding_verdict(finding->reason) == VERDICT_MISSING;
+}
+
+static int
+compare_ranks(const void *left, const void *right)
+{
+	const struct entry *first = left, *second = right;
+
+	return (first->rank > second->rank) - (first->rank < second->rank);
+}
+
+static int
+compare_groups(const void *left, const void *right)
+{
+	const struct entry *first = left, *second = right;
+
+	if (first->group != second->group)
+		return first->group < second->group ? -1 : 1;
+	return compare_ranks(first, second);
+}
+
+/* Lists the missing leases. The groups take turns, each in random order, so
+ * that leases whose updates always fail do not fill the window. */
+static void
+list_missing(struct resend *resend)
+{
+	const struct judge *judge = &resend->survey->judge;
+	struct entry *entries = resend->entries;
+	size_t i;
+
+	for (i = 0; i < judge->leases.count; i++) {
+		const struct lease *lease = &judge->leases.leases[i];
+		const struct name *zone =
+		    zone_set_find(&judge->zones, &lease->name);
+		size_t group;
+
+		if (lease != find_lease(judge, &lease->address) ||
+		    !is_missing(judge, lease))
+			continue;
+		group = (size_t)(lease->scope - judge->config.scopes) *
+			judge->zones.count;
+		if (zone != NULL)
+			group += (size_t)(zone - judge->zones.names);
+		entries[resend->count++] =
+		    (struct entry){.address = lease->address,
+			.group = group,
+			.rank = arc4random()};
+	}
+	array_sort(entries, resend->count, sizeof(*entries), compare_groups);
+	for (i = 0; i < resend->count; i++) {
+		bool is_first =
+		    i == 0 || entries[i].group != entries[i - 1].group;
+
+		entries[i].rank = is_first ? 0 : entries[i - 1].rank + 1;
+	}
+	array_sort(entries, resend->count, sizeof(*entries), compare_ranks);
+}
+
+/*
+ * Returns whether another lease has asked for the name since the last survey.
+ * Suppose that the host has just moved to another subnet: the update for its
+ * old lease would overwrite the new address.
+ * Test: test_lease_is_not_sent_after_its_host_has_moved.
+ */
+static bool
+has_new_rival(const struct resend *resend, const struct lease *lease)
+{
+	size_t i;
+
+	for (i = 0; i < resend->rivals.count; i++) {
+		const struct lease *rival = &resend->rivals.leases[i];
+		const struct lease *known =
+		    find_lease(&resend->survey->judge, &rival->address);
+
+		if (!rival->wants_address || known == lease)
+			continue;
+		if (known == NULL || known->renewed_s != rival->renewed_s)
+			return true;
+	}
+	return false;
+}
+
+/* Sends a lease if it is still missing. Returns false if its server fails. */
+static bool
+send_entry(struct resend *resend, struct entry *entry)
+{
+	struct survey *survey = resend->survey;
+	const struct lease *lease = find_lease(&survey->judge, &entry->address);
+	struct kea_server *server;
+
+	if (!is_missing(&survey->judge, lease))
+		return true;
+	server = &survey->servers[lease->scope->server];
+	resend->rivals.count = 0;
+	if (!kea_control_read_by_name(server, &survey->judge.config,
+		&lease->name, &resend->rivals))
+		return survey->fail(server->path, server->error);
+	if (has_new_rival(resend, lease))
+		return true;
+	if (!kea_control_resend(server, &entry->address))
+		return survey->fail(server->path, server->error);
+	entry->is_in_flight = true;
+	entry->number = ++resend->nsent;
+	resend->nin_flight++;
+	resend->progress_us = mono_us();
+	sock_poll(NULL, 0, mono_us() + SEND_INTERVAL_US);
+	return true;
+}
+
+static bool
+fill_window(struct resend *resend)
+{
+	while (resend->next < resend->count &&
+	       resend->nsent - resend->ndequeued < WINDOW) {
+		if (!send_entry(resend, &resend->entries[resend->next++]))
+			return false;
+		resend->survey->show_progress("Sending leases", resend->next,
+		    resend->count);
+	}
+	return true;
+}
+
+/* Finishes the leases that the last survey no longer finds missing. */
+static void
+advance_window(struct resend *resend)
+{
+	const struct judge *judge = &resend->survey->judge;
+	size_t i;
+
+	for (i = 0; i < resend->next; i++) {
+		struct entry *entry = &resend->entries[i];
+		const struct lease *lease = find_lease(judge, &entry->address);
+
+		if (!entry->is_in_flight || is_missing(judge, lease))
+			continue;
+		entry->is_in_flight = false;
+		resend->nin_flight--;
+		/* If it has ended or lost its name, it may still be queued. */
+		if (lease == NULL ||
+		    finding_of_lease(&judge->found, lease) != NULL)
+			continue;
+		resend->progress_us = mono_us();
+		if (entry->number > resend->ndequeued)
+			resend->ndequeued = entry->number;
+	}
+}
+
+static bool
+send_all(struct resend *resend)
+{
+	struct survey *survey = resend->survey;
+
+	while (fill_window(resend)) {
+		if (resend->nin_flight == 0)
+			return true;
+		if (mono_us() - resend->progress_us >= STALL_TIMEOUT_US) {
+			(void)survey->fail("leases",
+			    "some updates have not arrived; see the log of "
+			    "kea-dhcp-ddns");
+			return true;
+		}
+		sock_poll(NULL, 0, mono_us() + SURVEY_INTERVAL_US);
+		if (!survey_run(survey))
+			return false;
+		advance_window(resend);
+	}
+	return false;
+}
+
+bool
+resend_run(struct survey *survey)
+{
+	struct resend resend = {.survey = survey};
+	bool ok;
+
+	if (survey->judge.nleases == 0)
+		return true;
+	resend.entries = calloc(survey->judge.nleases, sizeof(*resend.entries));
+	if (resend.entries == NULL)
+		return survey->fail("leases", "out of memory");
+	list_missing(&resend);
+	ok = send_all(&resend);
+	free(resend.rivals.leases);
+	free(resend.entries);
+	return ok;
+}

@@ -1,0 +1,215 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/survey.h"
+
+#include <stdlib.h>
+
+#include "lib/base/mono.h"
+#include "lib/dns/reverse.h"
+#include "lib/net/sock.h"
+#include "muxctl/leases/kea_key.h"
+
+#define SETTLE_US 3000000
+#define IPV6_HOST_LABELS 16 /* of a reverse name, below its /64 */
+
+/* The last result of check_domain(). Adjacent leases mostly share a domain. */
+struct domain_check {
+	struct name domain;
+	bool is_unlisted;
+};
+
+/* Returns false, after an error, if any target of the session has failed. */
+static bool
+check_targets(const struct survey *survey)
+{
+	const struct session *session = survey->session;
+	char subject[CONF_NAME_MAX + NAME_TEXT_MAX], zone[NAME_TEXT_MAX];
+	size_t t;
+
+	for (t = 0; t < session->conf->ntargets; t++) {
+		if (session->errors[t][0] == '\0')
+			continue;
+		snprintf(subject, sizeof(subject), "%s %s",
+		    session->conf->targets[t].name,
+		    name_text(session->zone, zone));
+		return survey->fail(subject, session->errors[t]);
+	}
+	return true;
+}
+
+static void
+collect(struct session *session, size_t target, const struct record *record,
+    void *arg)
+{
+	struct judge *judge = arg;
+	struct rr rr;
+
+	xfr_in_read_record(record, &rr);
+	/* A parent's records within a child zone are not authoritative. */
+	if (zone_set_find(&judge->zones, &rr.owner) != session->zone ||
+	    conf_is_metadata_of(session->zone, &rr.owner))
+		return;
+	if (!snapshot_add(&judge->snapshot, target, &rr))
+		session_fail(session, target, "out of memory");
+}
+
+static bool
+read_zones(struct survey *survey)
+{
+	struct judge *judge = &survey->judge;
+	struct session_receiver receiver = {.receive = collect, .arg = judge};
+	char text[NAME_TEXT_MAX];
+	size_t i;
+
+	snapshot_free(&judge->snapshot);
+	for (i = 0; i < judge->zones.count; i++) {
+		const struct name *zone = &judge->zones.names[i];
+
+		session_begin(survey->session, zone,
+		    judge->enabled & conf_zone_targets(judge->conf, zone));
+		if (targets_is_empty(survey->session->targets))
+			return survey->fail(name_text(zone, text),
+			    "no enabled target has this zone");
+		session_read_zone(survey->session, &receiver);
+		if (!check_targets(survey))
+			return false;
+	}
+	snapshot_sort(&judge->snapshot);
+	return true;
+}
+
+static bool
+read_leases(struct survey *survey)
+{
+	struct kea_server *server, *end = survey->servers + survey->nservers;
+	struct judge *judge = &survey->judge;
+
+	judge->leases.count = 0;
+	judge->config.nscopes = judge->config.nreservations = 0;
+	/* Complete the configuration first, since the leases point into it. */
+	for (server = survey->servers; server < end; server++) {
+		if (!kea_control_read_config(server, &judge->config))
+			return survey->fail(server->path, server->error);
+	}
+	for (server = survey->servers; server < end; server++) {
+		if (!kea_control_read_leases(server, &judge->config,
+			&judge->leases))
+			return survey->fail(server->path, server->error);
+	}
+	lease_sort(&judge->leases);
+	return true;
+}
+
+/* Queries a target for the zone that contains session->zone (RFC 2308 3).
+ * Returns false if the query fails, or the target has no such zone. */
+static bool
+query_zone(struct session *session, size_t target, struct name *zone)
+{
+	struct rd reader;
+	struct msg msg;
+	struct rr rr;
+
+	if (session_query(session, target, session->zone, TYPE_SOA, &rr) ==
+	    MSG_ANSWER_FAILED)
+		return false;
+	(void)msg_parse(session->response, session->response_len, &msg);
+	rd_init(&reader, session->response, msg.additional_start);
+	reader.pos = msg.answer_start;
+	do {
+		rr_read(&reader, &rr);
+	} while (rd_ok(&reader) && rr.type != TYPE_SOA);
+	*zone = rr.owner;
+	return rd_ok(&reader);
+}
+
+/* Finds out whether a domain is in a zone that Kea may update, but that was not
+ * transferred. The domain is a name without its first nlabels labels. */
+static bool
+check_domain(struct survey *survey, struct name domain, size_t nlabels,
+    struct domain_check *check)
+{
+	const struct judge *judge = &survey->judge;
+	struct session *session = survey->session;
+	const struct name *listed;
+	struct name zone;
+
+	while (nlabels-- > 0)
+		name_remove_label(&domain);
+	if (name_eq(&domain, &check->domain))
+		return true;
+	*check = (struct domain_check){.domain = domain};
+	listed = zone_set_find(&judge->zones, &domain);
+	if ((listed != NULL && name_eq(listed, &domain)) ||
+	    kea_key_best_fit(judge->conf, &domain) == KEY_UNFIT)
+		return true;
+	session_begin(session, &check->domain,
+	    judge->enabled & conf_zone_targets(judge->conf, &domain));
+	if (targets_is_empty(session->targets))
+		return true;
+	if (query_zone(session, targets_first(session->targets), &zone))
+		check->is_unlisted = listed == NULL || !name_eq(listed, &zone);
+	else
+		check->is_unlisted = listed != NULL;
+	return check_targets(survey);
+}
+
+/*
+ * Marks the leases whose records cannot be seen. Suppose that a key lists only
+ * the parent of a zone: all leases there seem to be missing, and sending them
+ * again would overwrite the operator's edits.
+ * Test: test_lease_in_an_unlisted_zone_is_not_sent.
+ */
+static bool
+find_unlisted_zones(struct survey *survey)
+{
+	struct domain_check forward = {.is_unlisted = false}, reverse = forward;
+	size_t i;
+
+	for (i = 0; i < survey->judge.leases.count; i++) {
+		struct lease *lease = &survey->judge.leases.leases[i];
+		bool is_ipv6 = lease->address.sa.sa_family == AF_INET6;
+
+		if (lease->wants_address && lease_has_valid_name(lease)) {
+			if (!check_domain(survey, lease->name, 1, &forward))
+				return false;
+			lease->has_unlisted_zone |= forward.is_unlisted;
+		}
+		if (lease->wants_ptr) {
+			if (!check_domain(survey, reverse_name(&lease->address),
+				is_ipv6 ? IPV6_HOST_LABELS : 1, &reverse))
+				return false;
+			lease->has_unlisted_zone |= reverse.is_unlisted;
+		}
+	}
+	return true;
+}
+
+bool
+survey_run(struct survey *survey)
+{
+	/* Read the zones first, so that no record is newer than the leases. */
+	if (!read_zones(survey) || !read_leases(survey) ||
+	    !find_unlisted_zones(survey))
+		return false;
+	judge_all(&survey->judge);
+	return !survey->judge.has_failed ||
+	       survey->fail("leases", "out of memory, or libcrypto failed");
+}
+
+bool
+survey_run_twice(struct survey *survey)
+{
+	struct finding_list first;
+	bool ok;
+
+	if (!survey_run(survey))
+		return false;
+	first = survey->judge.found;
+	if (first.count == 0)
+		return true;
+	survey->judge.found = (struct finding_list){.count = 0};
+	sock_poll(NULL, 0, mono_us() + SETTLE_US);
+	ok = survey_run(survey);
+	finding_intersect(&survey->judge.found, &first);
+	free(first.findings);
+	return ok;
+}

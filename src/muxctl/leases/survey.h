@@ -1,0 +1,33 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Reads the zones from the targets and the leases from Kea, and compares them.
+ * Threads: one. Errors: false, after one call of survey->fail.
+ */
+#ifndef MUXCTL_LEASES_SURVEY_H
+#define MUXCTL_LEASES_SURVEY_H
+
+#include "muxctl/leases/judge.h"
+#include "muxctl/leases/kea_control.h"
+#include "sync/io/session.h"
+
+/* The sources of a comparison, and its last result. */
+struct survey {
+	struct session *session;
+	struct kea_server *servers;
+	size_t nservers;
+	/* Prints an error, and returns false. */
+	bool (*fail)(const char *subject, const char *reason);
+	/* Shows that done of total steps of a task are complete. */
+	void (*show_progress)(const char *task, size_t done, size_t total);
+	/* The caller sets conf, zones, enabled and is_forced. */
+	struct judge judge;
+};
+
+/* Surveys once, and replaces the leases and the results in survey->judge. Fails
+ * if any enabled target or any DHCP server does. */
+bool survey_run(struct survey *survey);
+/* Like survey_run(), but keeps only the findings that a second survey confirms
+ * three seconds later. That leaves out the updates in flight. */
+bool survey_run_twice(struct survey *survey);
+
+#endif

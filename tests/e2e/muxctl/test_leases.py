@@ -1,0 +1,356 @@
+# SPDX-License-Identifier: ISC
+"""The safeguards of ddns-muxctl leases, with scripted targets, and a scripted
+control socket that does what a real Kea cannot be made to do."""
+import contextlib
+import json
+import os
+import pty
+import pwd
+import socket
+import socketserver
+import struct
+import subprocess
+import threading
+
+import pytest
+
+import fake
+import kea_records
+import mux
+import needs
+import wire
+from authority import ZoneServer
+from kea_updates import FORWARD, REVERSE
+from mux import muxctl
+from namespace import free_port
+
+pytestmark = pytest.mark.asan
+
+PASSWORD = "hunter2"
+CONFIG = {"Dhcp4": {
+    "lease-database": {"password": PASSWORD},
+    "dhcp-ddns": {"enable-updates": True},
+    "subnet4": [{"id": 1, "subnet": "192.0.2.0/24",
+                 "pools": [{"pool": "192.0.2.100-192.0.2.199"}]}]}}
+ZONES = [FORWARD, REVERSE]
+HOST, ADDRESS = f"pc.{FORWARD}.", "192.0.2.100"
+REPAIR = ("--repair", "--yes")
+RESULT_EMPTY, STATE_RECLAIMED = 3, 2
+LIMIT_S = 90
+
+
+def lease(name=HOST, address=ADDRESS, state=0):
+    return {"ip-address": address, "subnet-id": 1, "state": state, "cltt": 0,
+            "valid-lft": 0xffffffff, "hostname": name, "fqdn-fwd": True,
+            "fqdn-rev": True, "client-id": b"client".hex(":")}
+
+
+def success(arguments):
+    return json.dumps({"result": 0, "arguments": arguments}).encode()
+
+
+class ScriptedKea(socketserver.UnixStreamServer):
+    """faults maps a command to its response, or to a function of the socket."""
+
+    def __init__(self, path):
+        super().__init__(str(path), None)
+        self.path, self.leases, self.faults = path, [], {}
+        self.named = []  # the leases that a query by name finds
+        self.commands, self.users = [], set()
+        threading.Thread(target=self.serve_forever, args=[mux.POLL_S]).start()
+
+    def __exit__(self, *unused):
+        self.shutdown()
+        self.server_close()
+
+    def respond(self, command, arguments):
+        if command in ("config-get", "status-get"):
+            return success(CONFIG if command == "config-get" else {})
+        if arguments.get("from") == "start":
+            return success({"leases": self.leases})
+        if "hostname" in arguments:
+            return success({"leases": [
+                one for one in self.named
+                if one["hostname"] == arguments["hostname"]]})
+        for one in self.leases:
+            if one["ip-address"] == arguments.get("ip-address"):
+                return success(one)
+        return json.dumps({"result": RESULT_EMPTY}).encode()
+
+    def finish_request(self, sock, unused):
+        credentials = struct.Struct("3i")  # PID, UID, GID
+        self.users.add(credentials.unpack(sock.getsockopt(
+            socket.SOL_SOCKET, socket.SO_PEERCRED, credentials.size))[1])
+        request = json.loads(sock.recv(1000))
+        command = request["command"]
+        self.commands.append(command)
+        response = self.faults.get(
+            command, self.respond(command, request.get("arguments")))
+        with contextlib.suppress(OSError):
+            sock.sendall(response(sock) if callable(response) else response)
+
+
+class Site:
+    """Plain fan-out, with the records of a lease that has ended."""
+
+    def __init__(self, daemon, servers, kea):
+        self.daemon, self.servers, self.kea = daemon, servers, kea
+        self.words = ["-f", daemon.file, "leases", kea.path]
+        kea.leases = [lease("", state=STATE_RECLAIMED)]
+        self.edit(*kea_records.lease("client", HOST, ADDRESS))
+
+    def edit(self, *lines):
+        for server in self.servers:
+            server.edit(*lines)
+
+    def types(self):
+        """Returns the types of the records on any server, except NS."""
+        return {line.split()[3] for server in self.servers
+                for line in server.content()} - {"NS"}
+
+    def run(self, *options, status):
+        return muxctl(*self.words, *options, status=status, timeout=LIMIT_S)
+
+    def assert_unchanged(self):
+        assert self.types() == {"A", "PTR", "DHCID"}
+        assert "lease4-resend-ddns" not in self.kea.commands
+
+
+@pytest.fixture(name="make_site")
+def fixture_make_site(stack, start, pair):
+    def make(*keys, servers=pair):
+        daemon = start(servers, keys or [key("kea.", leases_only=True)],
+                       listen_udp=f"127.0.0.1:{free_port()}", audit_log=True,
+                       control_socket=True, **mux.LONG_DEADLINE)
+        kea = stack.enter_context(ScriptedKea(daemon.directory / "kea"))
+        return Site(daemon, servers, kea)
+    return make
+
+
+def key(name, **settings):
+    return wire.Key(name, os.urandom(32)).config(**{"zones": ZONES} | settings)
+
+
+# Output
+
+
+def test_text_and_json_list_the_same_hosts(make_site):
+    site = make_site()
+    site.kea.leases.append(lease(f"\x1b[2J.{FORWARD}", "192.0.2.101"))
+    site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
+    *lines, totals = site.run(status=1).stdout.splitlines()
+    assert lines[0] == (f"stale     {HOST} {ADDRESS} (A, PTR): "
+                        "its lease has ended")
+    assert lines[1].startswith(f"stale     tv.{FORWARD}. (DHCID): ")
+    assert lines[2].startswith("skipped   \\027")
+    assert totals.startswith("2 stale, 0 missing, 0 unleased, 0 taken, 1 skip")
+    found = json.loads(site.run("--json", status=1).stdout)
+    assert [(h["verdict"], h["address"], h["types"])
+            for h in found["hosts"]] == [
+        ("stale", ADDRESS, ["A", "PTR"]), ("stale", None, ["DHCID"]),
+        ("skipped", "192.0.2.101", ["A", "PTR"])]
+    assert found["totals"] == dict(stale=2, missing=0, unleased=0, taken=0,
+                                   skipped=1, leases=1, unjudged=0)
+    site.assert_unchanged()
+    assert site.run(*REPAIR, status=0).stderr == ""
+    assert not site.types() and "lease4-resend-ddns" not in site.kea.commands
+
+
+@pytest.mark.parametrize("options", ["--yes", "--force", "--json --repair"])
+def test_options_that_do_not_fit_are_rejected(options):
+    assert "--repair\n" in muxctl("leases", *options.split(), status=3).stderr
+
+
+# Kea's responses
+
+
+def endless(sock):
+    while True:
+        sock.sendall(b" " * 65536)
+
+
+@pytest.mark.parametrize("command, response, error", [
+    ("config-get", b"", "closed without a response"),
+    ("config-get", endless, "too long"),
+    pytest.param("config-get", lambda sock: sock.recv(1), "timeout",
+                 marks=pytest.mark.timing),
+    ("config-get", f'{{"password" "{PASSWORD}"}}'.encode(), "malformed"),
+    ("config-get", b"[" * 100000, "malformed"),
+    ("config-get", success({"DhcpDdns": {}}), "socket of kea-dhcp4"),
+    ("status-get", b'{"result": 1, "text": "a\\nb"}', "an error: a?b"),
+    ("lease4-get-page", b'{"result": 0}', "malformed"),
+    ("lease4-get-page", success({}), "malformed"),
+    ("lease4-get-page", success({"leases": [{}, lease()]}), "malformed"),
+    ("lease4-get-page", success({"leases": [lease()]}), "does not end"),
+    ("lease4-get", b"", "closed without a response"),
+], ids=lambda value: value if isinstance(value, str) else "")
+def test_bad_response_gives_one_error(make_site, command, response, error):
+    site = make_site()
+    site.kea.faults[command] = response
+    (line,) = site.run(*REPAIR, "--force", status=2).stderr.splitlines()
+    assert line.startswith(f"ddns-muxctl: {site.kea.path}: ")
+    assert error in line and PASSWORD not in line
+    assert len(site.kea.commands) < 20
+    site.assert_unchanged()
+
+
+def test_every_socket_must_work(make_site):
+    site = make_site()
+    found = site.run("--json", "/nonexistent", status=2).stdout
+    assert json.loads(found)["error"].startswith("/nonexistent: No such file")
+
+
+@needs.root
+def test_root_becomes_the_owner_of_the_socket(make_site, stack):
+    site, nobody = make_site(), pwd.getpwnam("nobody").pw_uid
+    site.kea.leases = [lease()]
+    site.daemon.directory.chmod(0o755)
+    os.chown(site.kea.path, nobody, -1)
+    site.run(status=0)
+    other = stack.enter_context(ScriptedKea(site.daemon.directory / "other"))
+    assert "different owners" in site.run(other.path, status=2).stderr
+    link = site.daemon.directory / "link"
+    link.symlink_to(site.kea.path)
+    assert "not a socket" in site.run(link, status=2).stderr
+    assert site.kea.users == {nobody} and not other.users
+
+
+# Changes while the command runs
+
+
+@pytest.mark.parametrize("states", [(STATE_RECLAIMED, 0), (0, STATE_RECLAIMED)])
+def test_one_survey_is_not_enough(make_site, states):
+    site = make_site()
+    # The invalid name is a finding, which causes a second survey.
+    pages = [page for state in states
+             for page in ([lease(state=state), lease("-", "192.0.2.101")], [])]
+    site.kea.faults["lease4-get-page"] = lambda sock: success(
+        {"leases": pages.pop(0)})
+    assert "\n0 stale" in site.run(*REPAIR, status=0).stdout and not pages
+    site.assert_unchanged()
+
+
+CHANGES = {
+    "host returns": lambda site: site.kea.leases[0].update(lease()),
+    "leases are lost": lambda site: site.kea.leases.clear(),
+    "made static": lambda site: site.edit(f"{HOST} 0 DHCID"),
+    "second address": lambda site: site.edit(f"{HOST} 1200 A 192.0.2.9"),
+}
+
+
+@pytest.mark.parametrize("change", CHANGES)
+def test_change_during_the_prompt_is_respected(make_site, stack, change):
+    def forward_records():
+        return [s.zones[f"{FORWARD}."].contents for s in site.servers]
+    site = make_site()
+    keyboard, terminal = pty.openpty()
+    process = stack.enter_context(subprocess.Popen(
+        [mux.CTL, *site.words, "--repair"], stdin=terminal, text=True,
+        stdout=subprocess.DEVNULL, stderr=subprocess.PIPE))
+    for fd in keyboard, terminal:
+        stack.callback(os.close, fd)
+    assert process.stderr.read(5) == "Apply"
+    CHANGES[change](site)
+    before = forward_records()
+    os.write(keyboard, b"y\n")
+    assert process.wait(LIMIT_S) == 0
+    assert "ddns-muxctl:" not in process.stderr.read()
+    assert forward_records() == before
+
+
+@pytest.mark.parametrize("later, is_sent", [
+    (lease(HOST, "192.0.2.102"), False),
+    (lease(HOST.rstrip("."), "192.0.2.101") | {"cltt": 2}, False),
+    (lease(HOST, "192.0.2.101"), True),
+    (lease(HOST, "192.0.2.102", STATE_RECLAIMED), True),
+    (lease() | {"cltt": 2}, True),
+], ids=["new", "renewed", "unchanged", "ended", "itself"])
+def test_lease_is_not_sent_after_its_host_has_moved(make_site, later, is_sent):
+    def register(sock):
+        site.edit(*kea_records.lease("client", HOST, ADDRESS))
+        return success({})
+    site = make_site()
+    site.edit(f"{HOST} 0 ANY")
+    site.kea.leases = [lease() | {"cltt": 1}, lease(HOST, "192.0.2.101")]
+    site.kea.named = [later]
+    site.kea.faults["lease4-resend-ddns"] = register
+    assert site.run(*REPAIR, status=0 if is_sent else 1).stderr == ""
+    assert site.kea.commands.count("lease4-resend-ddns") == is_sent
+
+
+# Deletions
+
+
+def test_repair_needs_a_confirmation_and_the_daemon(make_site):
+    site = make_site()
+    assert "confirm with --yes" in site.run("--repair", status=1).stderr
+    site.daemon.stop()
+    assert "is not running" in site.run(*REPAIR, status=2).stderr
+    site.run(status=1)
+    site.assert_unchanged()
+
+
+def test_dhcid_stays_beside_a_record_that_was_added_by_hand(make_site):
+    site = make_site()
+    site.edit(f"{HOST} 60 TXT note")
+    site.run(*REPAIR, status=0)
+    assert site.types() == {"TXT", "DHCID"}
+
+
+@pytest.mark.parametrize("fault", [fake.rcode(wire.REFUSED), fake.drop],
+                         ids=["refuses", "drops"])
+def test_broken_zone_does_not_stop_the_others(make_site, fault):
+    site = make_site()
+    for server in site.servers:
+        server.default = lambda r, server=server: (
+            fault if r.msg.updates and r.msg.zone[0].owner == wire.name(FORWARD)
+            else server.serve)(r)
+    (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
+    assert 'see "ddns-muxctl status"' in line
+    assert site.types() == {"A", "DHCID"}
+
+
+REMOTE = dict(sources="192.0.2.21")
+
+
+@pytest.mark.parametrize("admin, kea, error", [
+    ({}, {}, 'give its key types = [ "default", "DHCID" ]'),
+    ({}, dict(types=["default", "DHCID"]), None),
+    (REMOTE, {}, None),
+    ({}, dict(REMOTE, leases_only=True), "no key for leases allows this host"),
+])
+def test_only_keas_key_is_used(make_site, admin, kea, error):
+    site = make_site(key("admin.", **admin), key("kea.", **kea))
+    done = site.run(*REPAIR, status=1 if error else 0)
+    if error:
+        assert error in done.stderr
+        site.assert_unchanged()
+    else:
+        site.daemon.log.wait(r"audit.*kea\.")
+        assert not site.daemon.log.find(r"audit.*admin\.")
+
+
+# Zones
+
+
+def test_only_real_zones_of_keas_key_are_transferred(make_site):
+    site = make_site(key("kea.", zones=[*ZONES, "arpa", f"sub.{FORWARD}"]),
+                     key("acme.", zones="example.net", types="TXT"))
+    site.kea.leases = [lease()]
+    site.run(status=0)
+
+
+def test_configuration_without_zones_cannot_be_judged(make_site):
+    site = make_site(wire.GOLDEN_KEY)
+    assert 'in the "zones" of Kea' in site.run(status=2).stderr
+
+
+@pytest.mark.parametrize("unlisted", [f"lab.{FORWARD}", REVERSE])
+def test_lease_in_an_unlisted_zone_is_not_sent(make_site, stack, unlisted):
+    zones = [f"lab.{FORWARD}", *ZONES]
+    listed = [zone for zone in zones if zone != unlisted]
+    site = make_site(key("kea.", zones=[*listed, "arpa"]),
+                     servers=[stack.enter_context(ZoneServer("one", zones))])
+    site.kea.leases = [lease(f"tv.lab.{FORWARD}", "192.0.2.101")]
+    assert "does not list" in site.run(*REPAIR, status=0).stdout
+    site.assert_unchanged()

@@ -1,0 +1,559 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * In the rows, "pc" is pc.example.org, ".9" is 192.0.2.9, and "::a1" is
+ * 2001:db8::a1. An address as an owner stands for its reverse name.
+ */
+#include "muxctl/leases/judge.h"
+
+#include "lib/dns/reverse.h"
+#include "lib/dns/text.h"
+#include "muxctl/leases/kea_key.h"
+#include "check.h"
+#include "conf_build.h"
+
+#define NELEMS(array) (sizeof(array) / sizeof((array)[0]))
+#define TARGETS 2
+#define LEASES_MAX 4
+#define TEXT_SIZE 512
+#define FORWARD "pc A .100; pc DHCID pc"
+#define REVERSE ".100 PTR pc; .100 DHCID pc"
+#define REGISTERED FORWARD "; " REVERSE
+
+static const struct row {
+	const char *name;
+	const char *records; /* "OWNER TYPE DATA [@TARGET]" */
+	/* "ADDRESS NAME [=CLIENT] [PROPERTY ...]", the oldest first. */
+	const char *leases;
+	/* "NAME ADDRESS TYPE REASON". With "TYPE*", the DHCID is deleted too.
+	 */
+	const char *found;
+	size_t nunjudged;
+	bool is_forced, is_synced;
+	const char *key_name; /* NULL: any */
+} rows[] = {
+    /* Records */
+    {"registered", REGISTERED, ".100 pc", .found = ""},
+    {"ended", REGISTERED, ".100 pc ended",
+	.found = "pc .100 A* ended; pc .100 PTR* ended"},
+    {"ended outside the pool", "pc A .9; pc DHCID pc", ".9 pc ended",
+	.found = "pc .9 A* ended"},
+    {"ended, IPv6", "pc AAAA ::a1; pc DHCID pc; ::a1 PTR pc; ::a1 DHCID pc",
+	"::a1 pc ended", .found = "pc ::a1 AAAA* ended; pc ::a1 PTR* ended"},
+    {"one half of a dual stack has ended", REGISTERED "; pc AAAA ::a1",
+	".100 pc; ::a1 pc ended", .found = "pc ::a1 AAAA ended"},
+    {"ended, with a record by hand", FORWARD "; pc TXT x", ".100 pc ended",
+	.found = "pc .100 A ended"},
+    {"that record is on one target", FORWARD "; pc TXT x @1", ".100 pc ended",
+	.found = "pc .100 A ended"},
+    {"the lease of another client has ended", FORWARD, ".100 tv ended",
+	.found = "pc .100 A no-lease"},
+    {"no lease", REGISTERED, "",
+	.found = "pc .100 A no-lease; pc .100 PTR no-lease"},
+    {"no lease, forced", FORWARD, "", .found = "pc .100 A* no-lease",
+	.is_forced = true},
+    {"below the pool", "pc A .99; pc DHCID pc", "", .found = "", .nunjudged = 1,
+	.is_forced = true},
+    {"above the pool", "pc A .200; pc DHCID pc", "", .found = "",
+	.nunjudged = 1},
+    {"pool without updates", "pc A .210; pc DHCID pc", "", .found = "",
+	.nunjudged = 1},
+    {"undecided", REGISTERED, ".100 pc undecided", .found = "", .nunjudged = 2},
+    {"released, which keeps the name", FORWARD, ".100 pc released",
+	.found = "pc .100 A* ended"},
+    {"reassigned", REGISTERED, ".100 tv",
+	.found = "pc .100 A* reassigned; pc .100 PTR* reassigned; "
+		 "tv .100 A absent; tv .100 PTR absent"},
+    {"renamed", FORWARD, ".100 tv =pc no-ptr",
+	.found = "pc .100 A* reassigned; tv .100 A absent"},
+    {"imported without its name", REGISTERED, ".100 x =pc no-address no-ptr",
+	.found = "", .nunjudged = 2},
+    {"another client without a name", REGISTERED, ".100 tv no-address no-ptr",
+	.found = "pc .100 A other-lease; pc .100 PTR other-lease"},
+    {"lease without a PTR", REVERSE, ".100 tv no-ptr",
+	.found = "pc .100 PTR other-lease; tv .100 A absent"},
+    {"lease without an address record", FORWARD, ".100 tv no-address",
+	.found = "pc .100 A other-lease; tv .100 PTR absent"},
+    {"lease with an unqualified name", REVERSE, ".100 pc. =pc no-address",
+	.found = "pc. .100 PTR invalid", .nunjudged = 1},
+    {"lease in a foreign domain", REVERSE, ".100 a.test.",
+	.found = "a.test. .100 A no-zone; a.test. .100 PTR no-zone; "
+		 "pc .100 PTR other-lease"},
+    {"only its PTR is ours", REVERSE, ".100 a.test. no-address",
+	.found = "a.test. .100 PTR absent; pc .100 PTR* reassigned"},
+    {"lease in an unlisted zone", FORWARD "; .100 PTR tv", ".100 tv unlisted",
+	.found = "pc .100 A other-lease; tv .100 A unlisted"},
+    {"same address at another site", "pc.lab A .100; pc.lab DHCID pc.lab",
+	".100 tv.lab no-ptr",
+	.found = "pc.lab .100 A other-lease; tv.lab .100 A absent"},
+    {"PTR of a host in another zone", ".100 PTR a.test.; .100 DHCID a.test.",
+	".100 tv no-address",
+	.found = "a.test. .100 PTR* reassigned; tv .100 PTR absent"},
+    {"subnet without a suffix", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.1 tv no-ptr",
+	.found = "pc 10.0.0.1 A* reassigned; tv 10.0.0.1 A absent"},
+    {"restored lease", REVERSE, ".100 tv old no-address",
+	.found = "pc .100 PTR other-lease; tv .100 PTR other-ptr"},
+    {"old lease that DNS confirms", FORWARD "; .100 PTR tv; .100 DHCID tv",
+	".100 tv old", .found = "pc .100 A* reassigned; tv .100 A absent"},
+    {"pointed at another host by hand", FORWARD "; .101 PTR pc; .101 DHCID pc",
+	".101 pc; .100 tv no-ptr",
+	.found =
+	    "pc .100 A other-lease; pc .101 A other-address; tv .100 A absent"},
+    {"pointed there, without PTR records", FORWARD,
+	".101 pc no-ptr; .100 tv no-ptr",
+	.found =
+	    "pc .100 A other-lease; pc .101 A other-address; tv .100 A absent"},
+    {"Kea wrote both addresses", REGISTERED "; .101 PTR pc; .101 DHCID pc",
+	".101 pc; .100 tv no-ptr",
+	.found = "pc .100 A* reassigned; pc .100 PTR other-lease; "
+		 "pc .101 A absent; tv .100 A absent"},
+    {"its new lease was never registered", FORWARD, ".101 pc; .100 tv no-ptr",
+	.found = "pc .100 A* reassigned; pc .101 A absent; pc .101 PTR absent; "
+		 "tv .100 A absent"},
+    {"another client wants its name", FORWARD,
+	".101 pc =x no-ptr; .100 tv no-ptr",
+	.found = "pc .100 A* reassigned; pc .101 A absent; tv .100 A absent"},
+    {"PTR edited, and a new identifier", FORWARD "; .100 PTR tv; .100 DHCID pc",
+	".100 pc =x", .found = "pc .100 PTR other-client", .nunjudged = 1},
+    {"PTR edited, and no forward name", ".100 PTR tv; .100 DHCID pc",
+	".100 pc no-address", .found = "pc .100 PTR other-ptr", .nunjudged = 1},
+    {"PTR edited by hand", FORWARD "; .100 PTR tv; .100 DHCID pc", ".100 pc",
+	.found = "pc .100 PTR other-ptr", .nunjudged = 1},
+    {"static", "pc A .100; .100 PTR pc", ".100 pc ended", .found = ""},
+    {"two addresses", FORWARD "; pc A .101", ".100 pc ended; .101 pc ended",
+	.found = "", .nunjudged = 2},
+    {"two DHCIDs", FORWARD "; pc DHCID tv", ".100 pc ended", .found = "",
+	.nunjudged = 1},
+    {"DHCID of another format", "pc A .100; pc DHCID short", "", .found = "",
+	.nunjudged = 1},
+    {"PTR at a forward name", "pc PTR pc; pc DHCID pc", "", .found = "",
+	.nunjudged = 1},
+    {"lone DHCID", "pc DHCID pc", "", .found = "pc - DHCID lone"},
+    {"DHCID beside a record by hand", "pc DHCID pc; pc TXT x", "", .found = ""},
+    {"outside the names of the key", FORWARD, ".100 pc ended", .found = "",
+	.nunjudged = 1, .key_name = "tv"},
+    {"stale on one target", "pc A .100 @1; pc DHCID pc @1", ".100 pc ended",
+	.found = "pc .100 A* ended"},
+    {"synced targets agree", FORWARD, ".100 pc ended",
+	.found = "pc .100 A* ended", .is_synced = true},
+    {"synced targets differ", "pc A .100; pc DHCID pc @1", ".100 pc ended",
+	.found = "", .nunjudged = 1, .is_synced = true},
+    {"two servers agree", FORWARD, ".100 pc ended; .100 pc ended",
+	.found = "pc .100 A* ended"},
+    {"two servers disagree", FORWARD, ".100 pc ended; .100 pc no-ptr",
+	.found = "", .nunjudged = 1},
+
+    /* Leases */
+    {"missing", "", ".100 pc", .found = "pc .100 A absent; pc .100 PTR absent"},
+    {"only the PTR is missing", FORWARD, ".100 pc",
+	.found = "pc .100 PTR absent"},
+    {"missing on one target", "pc A .100 @1; pc DHCID pc @1; .100 PTR pc @1",
+	".100 pc", .found = "pc .100 A absent; pc .100 PTR absent"},
+    {"no reverse zone", "", "10.0.0.1 pc", .found = "pc 10.0.0.1 A no-reverse"},
+    {"unlisted reverse zone", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.1 pc unlisted", .found = "pc 10.0.0.1 PTR unlisted"},
+    {"classless delegation", FORWARD "; .100 CNAME tv", ".100 pc", .found = ""},
+    {"static name on one target", "pc TXT x @0", ".100 pc no-ptr",
+	.found = "pc .100 A static"},
+    {"static name, any client may update", "pc TXT x", "10.0.0.1 pc",
+	.found = "pc 10.0.0.1 A static"},
+    {"static PTR", ".100 PTR tv", ".100 pc",
+	.found = "pc .100 A other-ptr; pc .100 PTR other-ptr"},
+    {"second PTR", REVERSE "; .100 PTR tv", ".100 pc",
+	.found = "pc .100 A other-ptr", .nunjudged = 2},
+    {"second address", FORWARD "; pc A .9", ".100 pc",
+	.found = "pc .100 PTR other-address", .nunjudged = 2},
+    {"name of another client", REGISTERED, ".100 pc; ::a1 pc =tv no-ptr",
+	.found = "pc ::a1 AAAA other-client"},
+    {"any client may add an address", "pc AAAA ::a1; pc DHCID pc",
+	"::a1 pc no-ptr; 10.0.0.1 pc =tv no-ptr",
+	.found = "pc 10.0.0.1 A absent"},
+    {"but none may replace one", REGISTERED, ".100 pc; 10.0.0.1 pc =tv",
+	.found = "pc 10.0.0.1 A other-address"},
+    {"name changes hands", FORWARD, ".100 pc ended; .101 pc =tv no-ptr",
+	.found = "pc .100 A* ended; pc .101 A absent"},
+    {"name of an unleased record", REGISTERED, ".101 pc no-ptr",
+	.found = "pc .100 A no-lease; pc .100 PTR no-lease; pc .101 A "
+		 "other-address"},
+    {"the same, forced", FORWARD, ".101 pc =tv no-ptr",
+	.found = "pc .100 A* no-lease; pc .101 A absent", .is_forced = true},
+    {"leading hyphen", "", ".100 -a no-ptr", .found = "-a .100 A invalid"},
+    {"trailing hyphen", "", ".100 a- no-ptr", .found = "a- .100 A invalid"},
+    {"inner hyphen", "", ".100 a-1 no-ptr", .found = "a-1 .100 A absent"},
+    {"underscore", "", ".100 a_1 no-ptr", .found = "a_1 .100 A invalid"},
+    {"name in a reverse zone", "", ".100 .7 no-ptr",
+	.found = ".7 .100 A no-zone"},
+    {"name below a DNAME", "x DNAME tv", ".100 a.b.x no-ptr",
+	.found = "a.b.x .100 A no-zone"},
+    {"name below another record", "x TXT tv", ".100 a.x no-ptr",
+	.found = "a.x .100 A absent"},
+    {"invalid, but registered", "a- A .100; a- DHCID a-", ".100 a- no-ptr",
+	.found = ""},
+
+    /* Reservations */
+    {"reserved", REGISTERED, ".9 pc",
+	.found = "pc .9 A reserved; pc .9 PTR reserved; pc .100 A no-lease; "
+		 "pc .100 PTR no-lease"},
+    {"reserved, but a second server has leased the old address", REGISTERED,
+	".9 pc no-ptr; .100 pc", .found = "pc .9 A other-address"},
+    {"reserved within the pool", "pc A .9; pc DHCID pc; .9 PTR pc; .9 DHCID pc",
+	".150 pc", .found = "pc .150 A reserved; pc .150 PTR reserved",
+	.nunjudged = 2},
+    {"reserved, without PTR records", FORWARD, ".9 pc no-ptr",
+	.found = "pc .9 A reserved; pc .100 A no-lease"},
+    {"reserved, without a reverse zone", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.200 pc",
+	.found = "pc 10.0.0.1 A no-lease; pc 10.0.0.200 A reserved"},
+    {"reserved for another client", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.200 pc =tv",
+	.found = "pc 10.0.0.1 A no-lease; pc 10.0.0.200 A other-address"},
+    {"reserved, and edited by hand", FORWARD, ".9 pc",
+	.found = "pc .9 A other-address; pc .9 PTR other-address; pc .100 A "
+		 "no-lease"},
+    {"the same, without PTR records", "pc A .8; pc DHCID pc", ".9 pc no-ptr",
+	.found = "pc .9 A other-address", .nunjudged = 1},
+    {"reserved, and edited back", REGISTERED "; .9 PTR pc; .9 DHCID pc",
+	".9 pc",
+	.found =
+	    "pc .9 A other-address; pc .100 A no-lease; pc .100 PTR no-lease"},
+    {"reserved, with two addresses", FORWARD "; pc A .101", ".9 pc no-ptr",
+	.found = "pc .9 A other-address", .nunjudged = 2},
+    {"reserved, but now in another subnet", FORWARD, "10.0.0.200 pc",
+	.found = "pc 10.0.0.200 A other-address; pc .100 A no-lease"},
+
+    /* Rivals */
+    {"the newest wins", "",
+	".100 pc no-ptr; .102 pc no-ptr; .101 pc =tv no-ptr",
+	.found = "pc .100 A newer; pc .101 A absent; pc .102 A newer"},
+    {"different names", "", ".100 pc no-ptr; .101 tv no-ptr",
+	.found = "pc .100 A absent; tv .101 A absent"},
+    {"the newest is held back by a PTR", ".101 PTR tv",
+	".100 pc no-ptr; .101 pc",
+	.found = "pc .100 A newer; pc .101 A other-ptr; pc .101 PTR other-ptr"},
+    {"two IPv4 leases around an IPv6 one", "",
+	".100 pc no-ptr; ::a1 pc no-ptr; .101 pc no-ptr",
+	.found = "pc .100 A newer; pc .101 A absent; pc ::a1 AAAA absent"},
+    {"dual stack", "", ".100 pc no-ptr; ::a1 pc no-ptr",
+	.found = "pc .100 A absent; pc ::a1 AAAA absent"},
+    {"dual stack, two identifiers", "", ".100 pc no-ptr; ::a1 pc =tv no-ptr",
+	.found = "pc .100 A newer; pc ::a1 AAAA absent"},
+    {"the same, if any client may update", "",
+	"10.0.0.1 pc no-ptr; ::a1 pc =tv no-ptr",
+	.found = "pc 10.0.0.1 A absent; pc ::a1 AAAA absent"},
+    {"one lease on two servers", "", ".100 pc no-ptr; .100 pc no-ptr",
+	.found = "pc .100 A absent"},
+    {"a PTR alone is no rival", "", ".100 pc no-ptr; .101 pc no-address",
+	.found = "pc .100 A absent; pc .101 PTR absent"},
+    {"a lease that is taken is no rival", FORWARD,
+	".100 pc; .101 pc =tv no-ptr",
+	.found = "pc .100 PTR absent; pc .101 A other-client"},
+};
+
+static const char *const reasons[] = {"ended", "reassigned", "lone", "no-lease",
+    "other-lease", "absent", "no-reverse", "reserved", "static", "other-client",
+    "other-address", "other-ptr", "newer", "invalid", "no-zone", "unlisted"};
+
+static const char *const zones[] = {"example.org.", "lab",
+    "2.0.192.in-addr.arpa.", "8.b.d.0.1.0.0.2.ip6.arpa."};
+
+static const struct {
+	const char *first, *last, *suffix;
+	bool is_pool, sends_updates, needs_own_dhcid;
+} scopes[] = {
+    {".0", ".255", "example.org.", false, true, true},
+    {".100", ".199", "example.org.", true, true, true},
+    {".210", ".219", "example.org.", true, false, true},
+    {"::0", "::ffff", "example.org.", false, true, true},
+    {"10.0.0.0", "10.0.0.255", ".", false, true, false},
+    {"10.0.0.1", "10.0.0.99", ".", true, true, false},
+};
+
+static struct addr
+to_address(const char *word)
+{
+	const char *prefix = word[0] == '.' ? "192.0.2" : "";
+	struct addr address = {.in6.sin6_family = AF_UNSPEC};
+	char text[2 * TEXT_SIZE];
+
+	snprintf(text, sizeof(text), "%s%s",
+	    word[0] == ':' ? "2001:db8" : prefix, word);
+	(void)addr_parse_bare(text, &address);
+	return address;
+}
+
+static struct name
+to_name(const char *word)
+{
+	struct addr address = to_address(word);
+	char text[2 * TEXT_SIZE];
+	struct name name;
+
+	if (address.sa.sa_family != AF_UNSPEC)
+		return reverse_name(&address);
+	snprintf(text, sizeof(text), "%s%s", word,
+	    word[strlen(word) - 1] == '.' ? "" : ".example.org.");
+	assert_true(name_from_text(text, &name));
+	return name;
+}
+
+static struct lease
+make_lease(const char *name, const char *client)
+{
+	struct lease lease = {
+	    .name = to_name(name), .identifier_len = strcspn(client, " ")};
+
+	memcpy(lease.identifier, client, lease.identifier_len);
+	return lease;
+}
+
+static void
+add_record(struct judge *judge, const char *text)
+{
+	char owner[TEXT_SIZE], type[TEXT_SIZE], data[TEXT_SIZE];
+	size_t only = TARGET_NONE, t;
+	struct finding record;
+	struct lease lease;
+	struct rr rr;
+
+	assert_true(sscanf(text, "%99s %99s %99s @%zu", owner, type, data,
+			&only) >= 3);
+	lease = make_lease(data, data);
+	record =
+	    (struct finding){.host = lease.name, .address = to_address(data)};
+	assert_true(type_from_text(type, &record.type));
+	assert_true(lease_compute_dhcid(&lease, &lease.name, &record.dhcid));
+	rr = finding_record(&record);
+	rr.owner = to_name(owner);
+	if (strcmp(data, "short") == 0)
+		rr.rdata.end--;
+	for (t = 0; t < TARGETS; t++) {
+		if (only == TARGET_NONE || only == t)
+			assert_true(snapshot_add(&judge->snapshot, t, &rr));
+	}
+}
+
+static void
+add_lease(struct judge *judge, const char *text)
+{
+	struct lease *lease = &judge->leases.leases[judge->leases.count++];
+	char address[TEXT_SIZE], name[TEXT_SIZE];
+	const char *client = strchr(text, '=');
+	size_t i;
+
+	assert_int_equal(sscanf(text, "%99s %99s", address, name), 2);
+	*lease = make_lease(name, client != NULL ? client + 1 : name);
+	lease->address = to_address(address);
+	lease->renewed_s = judge->leases.count;
+	for (i = 0; i < NELEMS(scopes); i++) {
+		if (lease_scope_contains(&judge->config.scopes[i],
+			&lease->address))
+			lease->scope = &judge->config.scopes[i];
+	}
+	if (strstr(text, "ended") != NULL) {
+		lease->state = LEASE_ENDED;
+		assert_true(name_from_text(".", &lease->name));
+	} else if (strstr(text, "released") != NULL) {
+		lease->state = LEASE_ENDED;
+	} else if (strstr(text, "undecided") == NULL) {
+		lease->state = LEASE_ACTIVE;
+		lease->predates_start = strstr(text, "old") != NULL;
+		lease->wants_address = strstr(text, "no-address") == NULL;
+		lease->wants_ptr = strstr(text, "no-ptr") == NULL;
+		lease->has_unlisted_zone = strstr(text, "unlisted") != NULL;
+	}
+}
+
+/* Copies the next item of a list with semicolons. Returns false at its end. */
+static bool
+next_item(const char **list, char item[TEXT_SIZE])
+{
+	size_t len = strcspn(*list, ";");
+
+	snprintf(item, TEXT_SIZE, "%.*s", (int)len, *list);
+	*list += len + strspn(*list + len, "; ");
+	return len > 0;
+}
+
+static void *
+allocate(size_t count, size_t size)
+{
+	void *array = calloc(count, size);
+
+	if (array == NULL)
+		abort();
+	return array;
+}
+
+static void
+build_site(struct judge *judge)
+{
+	struct lease_config *config = &judge->config;
+	size_t i;
+
+	judge->zones.names = allocate(NELEMS(zones), sizeof(struct name));
+	for (i = 0; i < NELEMS(zones); i++)
+		judge->zones.names[judge->zones.count++] = to_name(zones[i]);
+	zone_set_sort(&judge->zones);
+	config->scopes = allocate(NELEMS(scopes), sizeof(*config->scopes));
+	for (i = 0; i < NELEMS(scopes); i++)
+		config->scopes[config->nscopes++] =
+		    (struct lease_scope){.first = to_address(scopes[i].first),
+			.last = to_address(scopes[i].last),
+			.suffix = to_name(scopes[i].suffix),
+			.is_pool = scopes[i].is_pool,
+			.sends_updates = scopes[i].sends_updates,
+			.needs_own_dhcid = scopes[i].needs_own_dhcid};
+	config->reservations = allocate(1, sizeof(struct addr));
+	config->reservations[config->nreservations++] = to_address(".150");
+	judge->leases.leases = allocate(LEASES_MAX, sizeof(struct lease));
+}
+
+static void
+check_finding(const char *row, const struct finding *finding, const char *text)
+{
+	char name[TEXT_SIZE], address[TEXT_SIZE], rest[TEXT_SIZE];
+	char got[TEXT_SIZE], type[TYPE_TEXT_MAX];
+	struct finding wanted = *finding;
+
+	assert_int_equal(sscanf(text, "%99s %99s %99[^;]", name, address, rest),
+	    3);
+	wanted.host = to_name(name);
+	wanted.address = to_address(address);
+	check_row(row, finding_is_same_host(finding, &wanted));
+	snprintf(got, sizeof(got), "%s%s %s", type_text(finding->type, type),
+	    finding->frees_name ? "*" : "", reasons[finding->reason]);
+	if (strcmp(got, rest) != 0)
+		fail_msg("%s: \"%s\" instead of \"%s\"", row, got, text);
+}
+
+static void
+check_rule(struct row row)
+{
+	struct name key_name =
+	    to_name(row.key_name != NULL ? row.key_name : "*.");
+	struct conf_client key;
+	struct conf conf;
+	struct judge judge = {.conf = &conf,
+	    .enabled = targets_below(TARGETS),
+	    .is_forced = row.is_forced};
+	char item[TEXT_SIZE];
+	size_t i;
+
+	/* The last target is disabled. */
+	conf_build(&conf, TARGETS + 1, &key, 1);
+	key.names = (struct zone_set){&key_name, 1};
+	build_site(&judge);
+	if (row.is_synced)
+		conf.sync_zones = judge.zones;
+	while (next_item(&row.records, item))
+		add_record(&judge, item);
+	while (next_item(&row.leases, item))
+		add_lease(&judge, item);
+	snapshot_sort(&judge.snapshot);
+	lease_sort(&judge.leases);
+	judge_all(&judge);
+	for (i = 0; next_item(&row.found, item); i++) {
+		check_row(row.name, i < judge.found.count);
+		check_finding(row.name, &judge.found.findings[i], item);
+	}
+	check_row_int(row.name, judge.found.count, i);
+	check_row_int(row.name, judge.nunjudged, row.nunjudged);
+	assert_false(judge.has_failed);
+	judge_free(&judge);
+}
+
+static void
+test_rules(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEMS(rows); i++)
+		check_rule(rows[i]);
+}
+
+static void
+test_surveys_must_agree_in_every_detail(void **state)
+{
+	struct finding one = {.reason = REASON_ENDED,
+	    .type = TYPE_A,
+	    .host = to_name("pc"),
+	    .address = to_address(".9")};
+	struct finding others[] = {one, one, one, one, one, one};
+	size_t i;
+
+	(void)state;
+	others[1].reason = REASON_NO_LEASE;
+	others[2].type = TYPE_PTR;
+	others[3].host = to_name("tv");
+	others[4].address = to_address(".8");
+	others[5].dhcid.rdata[LEASE_DHCID_LEN - 1] = 1;
+	for (i = 0; i < NELEMS(others); i++) {
+		struct finding_list list = {&one, 1};
+
+		finding_intersect(&list, &(struct finding_list){&others[i], 1});
+		assert_int_equal(list.count, i == 0);
+		assert_int_equal(finding_is_same_host(&one, &others[i]),
+		    i == 0 || i == 2 || i == 5);
+	}
+}
+
+static void
+test_lease_is_found_but_never_deleted(void **state)
+{
+	struct lease lease = {
+	    .name = to_name("pc"), .address = to_address(".9")};
+	struct finding finding = {.reason = REASON_STATIC_NAME,
+	    .host = lease.name,
+	    .address = lease.address};
+	struct finding_list list = {&finding, 1};
+
+	(void)state;
+	assert_int_equal(finding_count_obsolete(&list, true), 0);
+	assert_ptr_equal(finding_of_lease(&list, &lease), &finding);
+	lease.address = to_address(".8");
+	assert_null(finding_of_lease(&list, &lease));
+	lease.address = to_address(".10");
+	assert_null(finding_of_lease(&list, &lease));
+}
+
+static void
+test_only_the_keys_that_fit_best_are_keas(void **state)
+{
+	uint16_t txt = TYPE_TXT, dhcid = TYPE_DHCID, all = CONF_TYPES_DEFAULT;
+	struct name zone = to_name("example.org."), other = to_name("lab");
+	struct name host = to_name("pc");
+	struct conf_client keys[2];
+	struct conf conf;
+
+	(void)state;
+	conf_build(&conf, TARGETS, keys, NELEMS(keys));
+	keys[1].types = (struct type_set){&all, 1};
+	assert_ptr_equal(kea_key_next(&conf, &zone, &host, NULL), &keys[0]);
+	assert_ptr_equal(kea_key_next(&conf, &zone, &host, &keys[0]), &keys[1]);
+	keys[1].leases_only = true;
+	assert_ptr_equal(kea_key_next(&conf, &zone, &host, NULL), &keys[1]);
+	keys[1].leases_only = false;
+	keys[1].types.types = &dhcid;
+	assert_ptr_equal(kea_key_next(&conf, &zone, &host, NULL), &keys[1]);
+	/* A general key is no way around the limits of Kea's key. */
+	keys[1].names = (struct zone_set){&other, 1};
+	assert_null(kea_key_next(&conf, &zone, &host, NULL));
+	keys[1].zones = keys[1].names;
+	assert_ptr_equal(kea_key_next(&conf, &zone, &host, NULL), &keys[0]);
+	keys[0].types = (struct type_set){&txt, 1};
+	assert_null(kea_key_next(&conf, &zone, &host, NULL));
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_rules),
+	    cmocka_unit_test(test_lease_is_found_but_never_deleted),
+	    cmocka_unit_test(test_surveys_must_agree_in_every_detail),
+	    cmocka_unit_test(test_only_the_keys_that_fit_best_are_keas),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
