@@ -136,6 +136,9 @@ describe_taken(const struct lookup_records *owner,
 		    "; both may be one dual-stack host, with a %s and a %s",
 		    lookup_verdict_dhcid_text(owner->dhcid_type),
 		    lookup_verdict_dhcid_text(entry->dhcid_type));
+	else
+		sbuf_add(text, "; run \"ddns-muxctl leases\" to see whether "
+			       "that client still has a lease");
 	return HOST_TAKEN_BY_CLIENT;
 }
 
