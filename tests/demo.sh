@@ -3,7 +3,8 @@
 # Runs ddns-mux in front of two PowerDNS servers on loopback.  Stops one server,
 # sends an update, restarts the server, then wipes it, and shows it back in sync
 # both times.  Then edits the other server by hand, and shows the edit on both.
-# Finally stops ddns-mux, and shows that Kea loses no lease meanwhile.
+# Stops ddns-mux, and shows that Kea loses no lease meanwhile.  Finally repairs
+# names that do not agree with Kea's leases.
 # Installs missing packages, and builds in ./build-demo, or in ./$DEMO_BUILD.
 #
 #	sh tests/demo.sh [--once] [--port number]
@@ -483,6 +484,50 @@ send_lease()
 	EOF
 }
 
+dhcp_settings()
+{
+	set -- /usr/lib*/kea/hooks /usr/lib/*/kea/hooks
+	[ -d "$1" ] || shift
+	cat <<-EOF
+	{ "Dhcp4": {
+	  "control-socket": { "socket-type": "unix", "socket-name": "$dhcp/socket" },
+	  "hooks-libraries": [ { "library": "$1/libdhcp_lease_cmds.so" } ],
+	  "lease-database": { "type": "memfile", "persist": false },
+	  "dhcp-ddns": { "enable-updates": true, "server-port": $kea_port },
+	  "subnet4": [ { "id": 1, "subnet": "192.0.2.0/24",
+	    "pools": [ { "pool": "192.0.2.100-192.0.2.199" } ] } ] } }
+	EOF
+}
+
+# Starts a copy of kea-dhcp4.  It has no interfaces, and so serves no clients.
+start_dhcp()
+{
+	dhcp=$work/dhcp
+	mkdir -m 750 "$dhcp"
+	dhcp_settings >"$dhcp/kea.conf"
+	install "$(command -v kea-dhcp4)" "$build"
+	start dhcp env KEA_PIDFILE_DIR="$dhcp" KEA_LOCKFILE_DIR="$dhcp" \
+	    KEA_CONTROL_SOCKET_DIR="$dhcp" \
+	    "$build/kea-dhcp4" -c "$dhcp/kea.conf"
+	wait_for kea-dhcp4 "$started" "$work/dhcp.log" \
+	    grep -q DHCP4_STARTED "$work/dhcp.log"
+}
+
+# add_lease label address: gives kea-dhcp4 a lease without causing an update.
+add_lease()
+{
+	/usr/bin/python3 -I - <<-EOF
+	import json, socket
+	with socket.socket(socket.AF_UNIX) as kea:
+	    kea.connect("$dhcp/socket")
+	    kea.sendall(json.dumps({"command": "lease4-add", "arguments": {
+	        "ip-address": "$2", "hw-address": "02:00:00:00:00:01",
+	        "hostname": "$1.$zone.", "fqdn-fwd": True}}).encode())
+	    response = json.load(kea.makefile())
+	assert response["result"] == 0, response
+	EOF
+}
+
 heading "installing missing packages"
 sh "$top/tests/tools/install-deps.sh" build demo
 PATH=$PATH:/usr/sbin:/sbin
@@ -568,11 +613,24 @@ start_mux
 wait_for "the lease" "$kea" "$work/kea.log" has_kea_logged 1 ADD_SUCCEEDED
 show_in_sync 4
 
+next_screen "9. After a longer outage, DNS is repaired from Kea's leases"
+start_dhcp
+add_lease phone 192.0.2.100
+echo "Kea has given the laptop's address to a phone, but its updates were lost."
+printf '\nFrom "ddns-muxctl leases --repair --yes":\n'
+"$build/ddns-muxctl" -f "$work/ddns-mux.conf" leases --repair --yes \
+    "$dhcp/socket" || fail "the repair failed"
+ctl wait --timeout 60
+show_targets | grep -e : -e 192.0.2.100
+[ "$(show_targets | grep -oE 'laptop|phone' | xargs)" = "phone phone" ] ||
+    fail "the phone has not replaced the laptop"
+
 next_screen "The demo has succeeded"
 cat <<EOF
 Two servers without a shared database ended with the same records, after an
 outage, a wiped disk, and an edit by hand.  A static name stayed protected.
-A lease survived an outage of ddns-mux itself.
+A lease survived an outage of ddns-mux itself, and one command made up for
+the updates that Kea had lost.
 To set up your own site, see the quick start in README.
 EOF
 [ -z "$once" ] || exit 0

@@ -34,6 +34,7 @@ demo	pdns-server	pdns_server
 demo	pdns-backend-sqlite3	/usr/lib*/pdns/*sqlite3* /usr/lib/*/pdns/*sqlite3*
 demo	sqlite3	sqlite3
 demo	kea-dhcp-ddns-server	kea-dhcp-ddns
+demo	kea-dhcp4-server	kea-dhcp4
 
 unit	libcmocka-dev	pc:cmocka
 unit	python3-dnspython	py:dns
@@ -51,7 +52,6 @@ core	libldns-dev	pc:ldns
 core	python3-prometheus-client	py:prometheus_client
 core	bind9	named
 core	knot	knotd
-core	kea-dhcp4-server	kea-dhcp4
 core	dhcpcd-base	dhcpcd
 core	iproute2	ip
 core	procps	ps
