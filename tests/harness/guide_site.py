@@ -72,6 +72,7 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
 # Commands that are expected to exit with a non-zero status.
 FAILURES = {
+    ("CLIENTS 1.4", "ddns-muxctl leases"),
     ("EVERYDAY 2", "ddns-muxctl lookup printer.example.org"),
     ("EVERYDAY 4", "ddns-muxctl compare example.org"),
 }
@@ -493,9 +494,9 @@ def merged_into_kea(old, part):
     return old.replace('"Dhcp4": {', '"Dhcp4": {' + part)
 
 
-def quick_start(site):
-    """Executes README up to its test."""
-    site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+def quick_start(site, dhcp=EXISTING_DHCP):
+    """Executes README up to its test, with dhcp as kea-dhcp4.conf."""
+    site.kea.write("/etc/kea/kea-dhcp4.conf", dhcp)
     for step in range(5):
         site.follow(f"README {step}", merged_into_kea)
 

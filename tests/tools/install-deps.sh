@@ -66,8 +66,6 @@ e2e	knot-keymgr?	keymgr
 e2e	knot-dnsutils	knsupdate
 e2e	kea-dhcp6-server	kea-dhcp6
 e2e	systemd	systemd-analyze
-e2e	socat	socat
-e2e	jq	jq
 e2e	faketime	faketime
 e2e	stunnel4	stunnel4
 e2e	openssl	openssl

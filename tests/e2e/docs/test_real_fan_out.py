@@ -178,10 +178,12 @@ def obtain_lease(site):
 
 
 def run_every_command(kea):
-    """Except init, which the example replaces."""
+    """Except init, which the example replaces, and leases, which needs a hook.
+    """
     listed = re.findall(r'(?m)^    {"([a-z-]+)",', (
         mux.ROOT / "src/muxctl/muxctl.c").read_text())
-    assert set(listed) - {c.split()[0] for c in COMMANDS} == {"init", "unmark"}
+    assert set(listed) - {c.split()[0] for c in COMMANDS} == {
+        "init", "leases", "unmark"}
     for command in COMMANDS:
         kea.run(f"ddns-muxctl {command}")
     kea.run("service ddns-mux reload && service ddns-mux stop")

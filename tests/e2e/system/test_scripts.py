@@ -65,7 +65,8 @@ def test_missing_packages_are_named(run, script, stubs, reason):
 def test_step_requires_only_its_own_packages(run):
     missing = set(run("check.sh unit").stderr.split())
     assert "libcmocka-dev" in missing
-    assert not missing & {"sqlite3", "shellcheck", "jq", "valgrind", "lintian"}
+    assert not missing & {"sqlite3", "shellcheck", "faketime", "valgrind",
+                          "lintian"}
 
 
 def test_core_requires_no_other_servers_or_clients(run, tmp_path):
@@ -75,8 +76,8 @@ def test_core_requires_no_other_servers_or_clients(run, tmp_path):
     missing = set(run("check.sh").stderr.split())
     assert {"kea-dhcp-ddns-server", "pdns-server", "bind9", "knot"} <= missing
     assert not missing & {"postgresql", "keepalived", "isc-dhcp-server",
-                          "ddclient", "yadifa", "jq", "shellcheck", "cppcheck",
-                          "lintian"}
+                          "ddclient", "yadifa", "faketime", "shellcheck",
+                          "cppcheck", "lintian"}
 
 
 @pytest.mark.parametrize("option, failing, last", [
