@@ -65,6 +65,10 @@ found=$(grep -lE '#[[:space:]]*include[[:space:]]*<openssl/' -r "$src" |
     grep -vE '/(dns/hmac[a-z_]*|base/base64)\.c$' || true)
 [ -z "$found" ] || error "OpenSSL outside of hmac*.c and base64.c: $found"
 
+found=$(grep -lE '#[[:space:]]*include[[:space:]]*<jansson' -r "$src" |
+    grep -v '/muxctl/leases/kea_json\.c$' || true)
+[ -z "$found" ] || error "Jansson outside of kea_json.c: $found"
+
 found=$(grep -nE '^#[[:space:]]*(if|elif).*(__linux__|__OpenBSD__|__FreeBSD__)' \
     -r "$src" | grep -v '/base/compat.h:' || true)
 [ -z "$found" ] || error "platform #if outside of base/compat.h: $found"
