@@ -93,10 +93,17 @@ finding_record(const struct finding *finding)
 	return rr;
 }
 
+/* Sorts alphabetically, by skipping the length of the first label. */
 static int
 compare_hosts(const struct finding *first, const struct finding *second)
 {
-	int order = name_cmp(&first->host, &second->host);
+	size_t len = first->host.len < second->host.len ? first->host.len
+							: second->host.len;
+	int order =
+	    memcmp(first->host.data + 1, second->host.data + 1, len - 1);
+
+	if (order == 0)
+		order = name_cmp(&first->host, &second->host);
 
 	return order != 0 ? order : addr_cmp(&first->address, &second->address);
 }

@@ -123,7 +123,8 @@ describe_missing_hook(struct kea_server *server)
 	snprintf(server->error, sizeof(server->error),
 	    "the hook lease_cmds is not loaded; add this line to \"Dhcp%d\", "
 	    "and send SIGHUP to Kea:\n"
-	    "    \"hooks-libraries\": [ { \"library\": \"%s\" } ],",
+	    "    \"hooks-libraries\": [ { \"library\": \"%s\" } ],\n"
+	    "If the file already has that list, add only the library to it.",
 	    ip_version(server),
 	    found.gl_pathc > 0 ? found.gl_pathv[0] : HOOK_FILE);
 	globfree(&found);

@@ -10,7 +10,7 @@
 #include "lib/base/compat.h"
 #include "muxctl/leases/lease.h"
 
-#define KEA_ERROR_SIZE 320
+#define KEA_ERROR_SIZE 512
 
 /* A kea-dhcp4 or kea-dhcp6. The caller sets path and index. */
 struct kea_server {

@@ -136,13 +136,13 @@ def key(name, **settings):
 
 def test_text_and_json_list_the_same_hosts(make_site):
     site = make_site()
-    site.kea.leases.append(lease(f"\x1b[2J.{FORWARD}", "192.0.2.101"))
+    site.kea.leases.append(lease(f"x\x1b[2J.{FORWARD}", "192.0.2.101"))
     site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
     *lines, totals = site.run(status=1).stdout.splitlines()
     assert lines[0] == (f"stale     {HOST} {ADDRESS} (A, PTR): "
                         "its lease has ended")
     assert lines[1].startswith(f"stale     tv.{FORWARD}. (DHCID): ")
-    assert lines[2].startswith("skipped   \\027")
+    assert lines[2].startswith("skipped   x\\027")
     assert totals.startswith("2 stale, 0 missing, 0 unleased, 0 taken, 1 skip")
     found = json.loads(site.run("--json", status=1).stdout)
     assert [(h["verdict"], h["address"], h["types"])

@@ -110,6 +110,10 @@ static const struct row {
     {"its new lease was never registered", FORWARD, ".101 pc; .100 tv no-ptr",
 	.found = "pc .100 A* reassigned; pc .101 A absent; pc .101 PTR absent; "
 		 "tv .100 A absent"},
+    {"its client has a lease under another name", FORWARD "; .101 DHCID pc",
+	".100 tv no-ptr; .101 tw no-address",
+	.found = ".101 - DHCID lone; pc .100 A* reassigned; "
+		 "tv .100 A absent; tw .101 PTR absent"},
     {"another client wants its name", FORWARD,
 	".101 pc =x no-ptr; .100 tv no-ptr",
 	.found = "pc .100 A* reassigned; pc .101 A absent; tv .100 A absent"},
