@@ -469,10 +469,10 @@ class Rig:
     def __init__(self, stack, directory):
         self.stack, self.directory = stack, directory
         self.servers, self.control = [], None
+        self.zones = FORWARD, CHILD, REVERSE4  # of the servers that are added
 
     def launch(self, kind, name, records):
-        server = CLASSES[kind](self.directory / name, [KEY],
-                               (FORWARD, CHILD, REVERSE4))
+        server = CLASSES[kind](self.directory / name, [KEY], self.zones)
         server.name = name
         if records:
             server.load(records)
