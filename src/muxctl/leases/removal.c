@@ -77,6 +77,12 @@ write_update(struct update *update, const struct name *zone,
 		builder_add(builder, MSG_PREREQ, &record);
 	}
 	record.class = CLASS_NONE;
+	/* PowerDNS matches the case of a name in a deletion by value. By the
+	 * prerequisite, the RRset has only this record. */
+	if (record.type == TYPE_PTR)
+		record = (struct rr){.owner = record.owner,
+		    .type = TYPE_PTR,
+		    .class = CLASS_ANY};
 	builder_add(builder, MSG_UPDATE, &record);
 }
 
