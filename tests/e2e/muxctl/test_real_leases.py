@@ -1,0 +1,482 @@
+# SPDX-License-Identifier: ISC
+"""The command "leases" with Kea's DHCP servers: what it repairs, and what it
+must leave alone."""
+import concurrent.futures
+import contextlib
+import json
+import os
+import pty
+import random
+import re
+import select
+import subprocess
+import threading
+import time
+
+import pytest
+
+import audit_lines
+import mux
+import needs
+from client import TIMEOUT_S
+from daemon_util import suspended, wait_for
+from dhcp_site import KEA_GROUP, DhcpSite, Kea4, Kea6, hook, mac, records
+from namespace import free_port
+from servers import FORWARD, HOST, REVERSE4, REVERSE6, kea_version, random_key
+from sync_rig import CHILD, KINDS, dhcid, eventually
+
+D2_QUEUE = 1024  # requests
+LOST = {"stale gone 100", "missing new 102"}  # by lose_updates()
+
+
+@pytest.fixture(name="dhcp")
+def fixture_dhcp(rig):
+    return DhcpSite(rig)
+
+
+def listed(output):
+    """The lines about hosts, shortened to "verdict label number"."""
+    return set(map(" ".join, re.findall(
+        r"(?m)^([a-z]+) +([^. ]+)\S* \S+[.:](\w+)(?: \(|: )", output)))
+
+
+def addresses(server, label):
+    return {line.split()[3] for line in server.axfr()
+            if re.match(rf"{label}\.\S+ \d+ A+ ", line)}
+
+
+def lose_updates(dhcp):
+    dhcp.kea.join("gone", 100)
+    dhcp.kea.join("stays", 101)
+    with dhcp.outage():
+        dhcp.kea.expire(100)
+        dhcp.kea.join("new", 102)
+
+
+# Repairs
+
+
+@pytest.mark.parametrize("kinds", [
+    KINDS, ("signed-pdns", "inline-bind", "signed-knot")], ids="+".join)
+def test_outage_in_both_families(rig, kinds):
+    dhcp = DhcpSite(rig, *kinds)
+    for kea in dhcp.kea, dhcp.add_kea(Kea6):
+        v = f"v{kea.FAMILY}"
+        for number, role in enumerate(("gone", "moved", "old", "name", "left",
+                                       "stays"), 100):
+            kea.join(v + role, number)
+        with dhcp.outage():
+            for number in 100, 101, 103, 104:
+                kea.expire(number)
+            kea.join(v + "next", 101)  # the address changes hands
+            kea.join(v + "moved", 104)
+            kea.join(v + "old", 102, f"{v}renamed".encode())
+            kea.join("heir", 110, f"{v}name".encode())  # the name does
+    with rig.unchanged(records):
+        assert listed(dhcp.run(status=1)) == {
+            line.replace(" ", f" v{family}", 1) for family in (4, 6)
+            for line in ("stale gone 100", "stale moved 101", "stale old 102",
+                         "stale name 103", "stale left 104", "missing next 101",
+                         "missing moved 104", "missing renamed 102",
+                         "missing name 110")}
+    dhcp.repair()
+    dhcp.assert_like_control()
+    report = json.loads(dhcp.run("--json"))
+    assert (report["hosts"], report["totals"]["unjudged"]) == ([], 0)
+
+
+def test_dual_stack_and_each_kind_of_dhcid(dhcp):
+    four, six = dhcp.kea, dhcp.add_kea(Kea6)
+    for number in 100, 101, 102:
+        four.join(f"dual{number}", number)
+        six.join(f"dual{number}", number)
+    four.join("dual103", 103)
+    four.join("printer", 104)
+    with dhcp.outage():
+        for number in 100, 102, 104:
+            four.expire(number)
+        for number in 101, 102:
+            six.expire(number)
+        six.join("dual103", 103)
+        for kea in four, six:
+            kea.join("dual105", 105)
+    # Kea 2.2 itself leaves a PTR record if the name has its other address.
+    dhcp.rig.control.edit("delete 100", "delete 102", zone=REVERSE4)
+    dhcp.rig.control.edit("delete 1.0.1" + ".0" * 21, zone=REVERSE6)
+    dhcp.repair()
+    dhcp.assert_like_control()
+    assert addresses(dhcp.rig.control, "dual100") == {six.address(100)}
+    dhcp.keas.remove(six)  # without its socket, IPv6 is not judged
+    assert not listed(dhcp.assert_no_repair("--force"))
+
+
+def test_released_lease(dhcp):
+    """Kea 2.2 forgets it at once."""
+    for kea in dhcp.kea, dhcp.add_kea(Kea6):
+        kea.join("dual", 100)
+        with dhcp.outage():
+            kea.release("dual", 100)
+    if kea_version() <= (2, 2):
+        assert listed(dhcp.repair("--force")) == {"unleased dual 100"}
+    else:
+        assert listed(dhcp.repair()) == {"stale dual 100"}
+    dhcp.assert_like_control()
+
+
+@pytest.mark.parametrize("number", [20, 120], ids=["outside", "in-pool"])
+def test_new_reservation(dhcp, number):
+    """Kea sends no update, so even the control keeps the old address."""
+    kea = dhcp.kea
+    kea.join("printer", 100)
+    with kea.stopped():
+        kea.subnets[0]["reservations"] = [{
+            "hw-address": mac("printer").hex(":"),
+            "ip-address": kea.address(number)}]
+    kea.join("printer", number)
+    assert addresses(dhcp.rig.control, "printer") == {kea.address(100)}
+    assert listed(dhcp.repair()) == {f"missing printer {number}",
+                                     "unleased printer 100"}
+    for server in dhcp.rig.servers:
+        assert addresses(server, "printer") == {kea.address(number)}
+
+
+def test_plain_fan_out_with_a_server_that_was_down(rig):
+    dhcp = DhcpSite(rig, sync_zones=(), require_confirmation="any")
+    dhcp.kea.join("gone", 100)
+    dhcp.assert_like_control()
+    with dhcp.daemon.without_hints(rig.servers[1]):
+        dhcp.kea.expire(100)
+        dhcp.kea.join("new", 102)
+    dhcp.daemon.wait()
+    assert listed(dhcp.repair()) == LOST
+    dhcp.assert_like_control()
+
+
+def test_one_repair_suffices_with_a_lagging_server(dhcp):
+    """The deletion that frees a name is confirmed before one server has it."""
+    dhcp.edit(f"add new 600 {dhcid('previous')}")
+    dhcp.daemon.wait()
+    dhcp.kea.insert("new", 100, f"new.{FORWARD}")
+    slow = dhcp.rig.servers[1]
+    dhcp.daemon.links[slow].on_write = lambda: threading.Event().wait(1)
+    dhcp.repair()
+    assert addresses(slow, "new") == {dhcp.kea.address(100)}
+
+
+def test_two_hosts_repair_at_once_under_traffic(dhcp):
+    kea, daemons = dhcp.kea, (dhcp.daemon, dhcp.start_daemon())
+    for number in range(100, 120):
+        kea.join(f"old{number}", number)
+        with dhcp.outage():
+            kea.expire(number)
+            kea.join(f"new{number}", number)
+    steps = churn(kea, "busy", range(160, 170))
+    with dhcp.repairing(), concurrent.futures.ThreadPoolExecutor() as pool:
+        runs = [pool.submit(dhcp.run, "--repair", "--yes", daemon=daemon)
+                for daemon in daemons]
+        wait_for(lambda: next(steps) and all(run.done() for run in runs),
+                 "the repairs do not end", 10 * TIMEOUT_S)
+    for run in runs:
+        assert "busy" not in run.result()
+    dhcp.assert_like_control()
+
+
+def churn(kea, prefix, numbers):
+    """Each step gives an address to a new client, or ends its lease. Some
+    clients take the name of one that has left."""
+    rng, clients, labels, free = random.Random(1), {}, {}, []
+    for step in range(10**6):
+        number = rng.choice(numbers)
+        if number not in clients:
+            clients[number] = f"{prefix}{step}"
+            labels[number] = (free.pop(0) if free and step % 3 == 0
+                              else clients[number].encode())
+            kea.join(clients[number], number, labels[number])
+        else:
+            client = clients.pop(number)
+            free.append(labels[number])
+            if step % 2:
+                kea.expire(number)
+            else:
+                kea.release(client, number)
+        yield True
+
+
+@pytest.mark.slow
+def test_outage_of_ten_minutes(rig):
+    dhcp = DhcpSite(rig, *KINDS)
+    steps = zip(churn(dhcp.kea, "four", range(160, 250)),
+                churn(dhcp.add_kea(Kea6), "six", range(160, 250)))
+    for _ in range(60):
+        next(steps)
+    dhcp.daemon.stop()
+    end = time.monotonic() + 600
+    while time.monotonic() < end:
+        next(steps)
+        threading.Event().wait(2)  # sets the rate of the clients
+    dhcp.daemon = dhcp.start_daemon(
+        listen_udp=dhcp.daemon.settings["listen_udp"])
+    dhcp.settle(dhcp.kea)
+    assert records(rig.servers[0]) != records(rig.control)
+    print(dhcp.repair(*["--force"] * (kea_version() <= (2, 2))))
+    dhcp.assert_like_control()
+
+
+def test_deletions_use_the_key_of_kea(dhcp):
+    lose_updates(dhcp)
+    dhcp.daemon.keys = [random_key("admin."), KEA_GROUP,
+                        random_key("acme.").config() | {"types": ["TXT"]}]
+    dhcp.daemon.reload(audit_log=True)
+    dhcp.repair()
+    dhcp.assert_like_control()
+    dhcp.daemon.stop()
+    assert {entry["key"] for entry in audit_lines.parse(dhcp.daemon.log.lines)
+            if "gone." in str(entry)} == {"kea."}
+
+
+def test_names_in_mixed_case(dhcp):
+    lose_updates(dhcp)
+    for number, label in (100, "GoNe"), (101, "StAyS"):
+        dhcp.edit(f"delete {number} PTR", zone=REVERSE4)
+        dhcp.edit(f"add {number} 600 PTR {label}.Example.ORG.", zone=REVERSE4)
+    dhcp.rig.control.edit("delete 100", zone=REVERSE4)
+    dhcp.daemon.wait()
+    assert listed(dhcp.repair().lower()) == LOST
+    dhcp.assert_like_control()
+
+
+# The queue of D2, to which Kea sends directly here
+
+
+def many_leases(dhcp, names):
+    kea = dhcp.enter(Kea6(dhcp.d2.port))
+    dhcp.keas = [kea]
+    for number, name in enumerate(names, 1000):
+        kea.insert(name, number, name)
+    return kea
+
+
+@needs.ipv6
+def test_stalled_d2_is_not_flooded(rig):
+    dhcp, count = DhcpSite(rig, "tuned-pdns", "tuned-pdns"), D2_QUEUE + 200
+    kea = many_leases(dhcp, (f"h{n}.{FORWARD}" for n in range(count)))
+    with suspended(dhcp.d2.process.pid):
+        dhcp.run("--repair", "--yes", status=1)
+    assert 0 < kea.log().count("command 'lease6-resend-ddns'") < D2_QUEUE
+    dhcp.run("--repair", "--yes")
+    assert "QUEUE_FULL" not in dhcp.d2.log()
+    for server in rig.servers:
+        assert len(addresses(server, r"h\d+")) == count
+
+
+@needs.ipv6
+@pytest.mark.parametrize("domain", [CHILD, f"guests.{FORWARD}"],
+                         ids=["other-zone", "same-zone"])
+def test_hopeless_leases_starve_no_others(rig, domain):
+    """D2 sends one domain to a server that does not know its key."""
+    dhcp = DhcpSite(rig)
+    dhcp.daemon.keys = [KEA_GROUP | {"zones": rig.zones}]
+    dhcp.daemon.reload()
+    with dhcp.d2.stopped():
+        dhcp.d2.dns_server = HOST, rig.control.port
+        dhcp.d2.exported["forward-ddns"]["ddns-domains"].append(
+            dhcp.d2.domain(domain))
+    many_leases(dhcp, (f"h{n}.{domain if n % 4 else FORWARD}"
+                       for n in range(1400)))
+    dhcp.run("--repair", "--yes", status=1)
+    assert "QUEUE_FULL" not in dhcp.d2.log()
+    assert len(addresses(rig.servers[0], r"h\d+")) == 1400 // 4
+
+
+# The prompt
+
+
+@contextlib.contextmanager
+def prompt(dhcp, reply, status):
+    """Runs the block while --repair asks. Yields what the terminal shows."""
+    ours, terminal = pty.openpty()
+    process = subprocess.Popen([mux.CTL, *dhcp.words("--repair")],
+                               stdin=terminal, stdout=terminal, stderr=terminal)
+    os.close(terminal)
+    shown = bytearray()
+
+    def read():
+        assert select.select([ours], [], [], mux.START_LIMIT)[0], shown
+        shown.extend(os.read(ours, 4096))
+    try:
+        while b"[y/N]" not in shown:
+            read()
+        yield shown
+        with dhcp.repairing(), contextlib.suppress(OSError):  # it has exited
+            os.write(ours, reply)
+            while True:
+                read()
+        assert process.wait(TIMEOUT_S) == status, shown
+    finally:
+        process.kill()
+        os.close(ours)
+
+
+def test_declining_changes_nothing(dhcp):
+    lose_updates(dhcp)
+    with dhcp.rig.unchanged(records), prompt(dhcp, b"n\n", 1) as shown:
+        assert listed(shown.decode()) == LOST
+
+
+def test_host_returns_while_the_prompt_waits(dhcp):
+    """The audit log would also show a deletion that Kea has made good."""
+    lose_updates(dhcp)
+    with prompt(dhcp, b"y\n", 0) as shown:
+        dhcp.kea.join("gone", 100)
+        dhcp.daemon.reload(audit_log=True)
+    assert re.search(rb"\r[^\n]*\d+ of \d+", shown), "no progress"
+    dhcp.assert_like_control()
+    dhcp.daemon.stop()
+    audit = str(audit_lines.parse(dhcp.daemon.log.lines))
+    assert "new." in audit and "gone." not in audit
+
+
+# What cannot be judged
+
+
+@pytest.mark.parametrize("fault", ["refused", "silent"])
+def test_failed_target_must_be_disabled(rig, tmp_path, fault):
+    dhcp = DhcpSite(rig, state_dir=str(tmp_path))
+    lose_updates(dhcp)
+    failed = dhcp.rig.servers[1]
+    with dhcp.daemon.without(failed, fault=fault):
+        assert failed.name in dhcp.assert_no_repair(status=2)
+        dhcp.daemon.ctl("disable", failed.name)
+        assert listed(dhcp.repair()) == LOST
+    dhcp.daemon.ctl("enable", failed.name)
+    dhcp.assert_like_control()
+
+
+def test_unusable_kea(dhcp):
+    lose_updates(dhcp)
+    with dhcp.add_kea(Kea6).stopped():
+        assert dhcp.keas[1].socket in dhcp.assert_no_repair(status=2)
+    with dhcp.kea.stopped():
+        dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = False
+    assert "enable-updates" in dhcp.assert_no_repair("--force", status=2)
+    with dhcp.kea.stopped():
+        dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = True
+        del dhcp.kea.conf["hooks-libraries"]
+    assert "libdhcp_lease_cmds.so" in dhcp.run(status=2)
+
+
+@pytest.mark.parametrize("scope", ["network", "subnet", "pool"])
+def test_scope_without_updates(dhcp, scope):
+    if scope == "pool" and kea_version() < (3, 0):
+        pytest.skip("this Kea has no DDNS settings for pools")
+    lose_updates(dhcp)
+    with dhcp.kea.stopped():
+        subnet = dhcp.kea.subnets.pop(0)
+        network = {"name": "guests", "subnet4": [subnet]}
+        dhcp.kea.conf["shared-networks"] = [network]
+        {"network": network, "subnet": subnet,
+         "pool": subnet["pools"][0]}[scope]["ddns-send-updates"] = False
+    assert not listed(dhcp.assert_no_repair("--force"))
+
+
+def test_hostile_and_foreign_names_are_skipped(dhcp):
+    kea = dhcp.kea
+    with kea.stopped():
+        kea.conf["hostname-char-set"] = ""  # Kea then keeps all characters
+    labels = (b"www\0x", b"caf\xe9\xff", b"\x1b[2J\a", b"a\nstale b", b'"%n',
+              b"a\\027b", b"*")
+    with dhcp.outage():
+        for number, label in enumerate(labels, 100):
+            kea.join(f"c{number}", number, label)
+    kea.insert("child", 120, f"host.{CHILD}")
+    kea.insert("foreign", 121, "host.example.net.")
+    assert re.fullmatch("[ -~\n]+", dhcp.assert_no_repair("--force"))
+    assert [host["verdict"] for host in json.loads(dhcp.run("--json"))["hosts"]
+            ] == ["skipped"] * (len(labels) + 2)
+
+
+# Live records
+
+
+def test_moved_laptop_and_edits_by_hand(dhcp):
+    """Sending all leases again would overwrite most of these."""
+    kea = dhcp.kea
+    for number, client in enumerate(
+            ("laptop", "edited", "pointer", "static", "twice", "www"), 100):
+        kea.join(client, number)
+    kea.join("laptop", 160)  # its lease in the other subnet continues
+    dhcp.edit("delete edited A", "add edited 60 A 192.0.2.30",
+              "delete static DHCID", "add twice 1200 A 192.0.2.31")
+    dhcp.edit("delete 102 PTR", f"add 102 60 PTR mail.{FORWARD}",
+              "delete 103 DHCID", "delete 104",
+              f"add 110 60 PTR mail.{FORWARD}", zone=REVERSE4)
+    with dhcp.outage():
+        kea.expire(103)
+        kea.expire(104)
+        kea.join("new", 110)
+    dhcp.daemon.wait()
+    assert listed(dhcp.assert_no_repair("--force")) == {
+        "taken laptop 100", "taken edited 101", "taken pointer 102",
+        "taken www 105", "taken new 110"}
+
+
+def test_lost_lease_file_and_import_without_names(dhcp):
+    for kea in dhcp.kea, dhcp.add_kea(Kea6):
+        kea.join("dual-lost", 100)
+        kea.join("dual-imported", 101)
+        with kea.stopped():
+            kea.lease_file.unlink()
+        kea.insert("dual-imported", 101)
+        kea.join("rival", 102, b"dual-lost")
+    assert listed(dhcp.assert_no_repair()) == {"unleased dual-lost 100",
+                                               "taken dual-lost 102"}
+
+
+def test_pool_of_a_second_server(dhcp):
+    other = dhcp.add_kea(Kea4)
+    dhcp.keas.remove(other)
+    with other.stopped():
+        other.subnets[0]["pools"] = [{"pool": "192.0.2.32/28"}]
+    other.join("theirs", 32)
+    dhcp.kea.join("roamer", 100)
+    other.join("roamer", 33)
+    assert listed(dhcp.assert_no_repair("--force")) == {"taken roamer 100"}
+
+
+def join_pair(kea, role, peers, delay_ms):
+    """After delay_ms without its partner, a server enters partner-down."""
+    threads = {"enable-multi-threading": True}
+    kea.conf["multi-threading"] = threads
+    kea.conf["hooks-libraries"].append(hook("ha", **{"high-availability": [{
+        "this-server-name": role, "mode": "hot-standby", "peers": peers,
+        "heartbeat-delay": 1000, "max-response-delay": delay_ms,
+        "max-unacked-clients": 0,
+        "multi-threading": threads | {"http-dedicated-listener": True}}]}))
+    kea.start()
+
+
+@pytest.mark.parametrize("state, delay_ms, status", [
+    ("waiting", 60000, 2), ("partner-down", 2000, 2),
+    ("hot-standby", 60000, 0)])
+def test_standby_with_an_old_lease_file(dhcp, state, delay_ms, status):
+    """In its file, one lease has ended, and another has a previous owner."""
+    primary, standby = dhcp.keas.pop(), dhcp.add_kea(Kea4)
+    standby.stop()
+    primary.join("returned", 100)
+    primary.join("previous", 101)
+    primary.expire(100)
+    standby.lease_file.write_bytes(primary.lease_file.read_bytes())
+    copied_s = time.time()
+    wait_for(lambda: time.time() > copied_s + 1, "Kea counts whole seconds")
+    primary.expire(101)
+    primary.join("returned", 100)
+    primary.join("current", 101)
+    primary.stop()
+    peers = [{"name": role, "role": role, "url": f"http://{HOST}:{free_port()}"}
+             for role in ("primary", "standby")]
+    join_pair(standby, "standby", peers, delay_ms)
+    if state == "hot-standby":
+        join_pair(primary, "primary", peers, delay_ms)
+    eventually(lambda: standby.call("ha-heartbeat")["state"], state)
+    output = dhcp.assert_no_repair("--force", status=status)
+    assert state in output if status else not listed(output)
