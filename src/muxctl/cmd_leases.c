@@ -236,6 +236,13 @@ repair(struct survey *survey, bool is_confirmed)
 	/* Keep the unleased records that are left, which nobody has confirmed.
 	 */
 	judge->is_forced = false;
+	/*
+	 * Let the deletions arrive. Suppose that a slow target still has a
+	 * record: the lease that wants its name is "taken", and is not sent.
+	 * Test: test_one_repair_suffices_with_a_lagging_server.
+	 */
+	if (nobsolete > 0 && nmissing > 0)
+		survey_pause();
 	/* This also finds a host that returned just before its deletion. */
 	if (!survey_run(survey) || !resend_run(survey) ||
 	    !survey_run_twice(survey))

@@ -195,6 +195,12 @@ survey_run(struct survey *survey)
 	       survey->fail("leases", "out of memory, or libcrypto failed");
 }
 
+void
+survey_pause(void)
+{
+	sock_poll(NULL, 0, mono_us() + SETTLE_US);
+}
+
 bool
 survey_run_twice(struct survey *survey)
 {
@@ -207,7 +213,7 @@ survey_run_twice(struct survey *survey)
 	if (first.count == 0)
 		return true;
 	survey->judge.found = (struct finding_list){.count = 0};
-	sock_poll(NULL, 0, mono_us() + SETTLE_US);
+	survey_pause();
 	ok = survey_run(survey);
 	finding_intersect(&survey->judge.found, &first);
 	free(first.findings);

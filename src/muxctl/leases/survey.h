@@ -26,6 +26,8 @@ struct survey {
 /* Surveys once, and replaces the leases and the results in survey->judge. Fails
  * if any enabled target or any DHCP server does. */
 bool survey_run(struct survey *survey);
+/* Waits three seconds, so that the updates in flight can reach all targets. */
+void survey_pause(void);
 /* Like survey_run(), but keeps only the findings that a second survey confirms
  * three seconds later. That leaves out the updates in flight. */
 bool survey_run_twice(struct survey *survey);
