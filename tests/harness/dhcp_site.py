@@ -332,10 +332,11 @@ class DhcpSite:
         with self.rig.unchanged(records):
             return self.repair(*options, status=status)
 
-    def assert_like_control(self):
+    def assert_like_control(self, except_type=None):
         expected = records(self.rig.control)
         eventually(lambda: {(server.name, line) for server in self.rig.servers
-                            for line in records(server) ^ expected}, set())
+                            for line in records(server) ^ expected
+                            if line.split()[2] != except_type}, set())
 
     def edit(self, *lines, zone=FORWARD):
         """An edit by hand on all servers."""
