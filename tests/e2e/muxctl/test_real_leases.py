@@ -366,7 +366,7 @@ def test_unusable_kea(dhcp):
         assert dhcp.keas[1].socket in dhcp.assert_no_repair(status=2)
     with dhcp.kea.stopped():
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = False
-    assert "enable-updates" in dhcp.assert_no_repair("--force", status=2)
+    assert "updates are off" in dhcp.assert_no_repair("--force", status=2)
     with dhcp.kea.stopped():
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = True
         del dhcp.kea.conf["hooks-libraries"]
@@ -437,6 +437,7 @@ def test_lost_lease_file_and_import_without_names(dhcp):
         kea.insert("dual-imported", 101)
         kea.join("rival", 102, b"dual-lost")
     assert listed(dhcp.assert_no_repair()) == {"unleased dual-lost 100",
+                                               "unleased dual-imported 101",
                                                "taken dual-lost 102"}
 
 
