@@ -8,7 +8,7 @@
 # Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
-#	    --transfer | --queries | --secondary | --sync | --burst
+#	    --transfer | --queries | --secondary | --sync | --burst | --leases
 #
 # Not part of the test suite. doc/design/BENCHMARKS.md explains the results.
 
@@ -37,7 +37,7 @@ PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
 --kea | --repair | --fill | --compare | --transfer | --queries | --secondary | \
-    --sync | --burst)
+    --sync | --burst | --leases)
 	file=${1#--}.py
 	shift
 	;;
