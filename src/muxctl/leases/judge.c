@@ -264,17 +264,19 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 	if (identifies(judge, &record->dhcid, lease, &lease->name) ||
 	    has_dhcid(judge, lease->name, &record->dhcid))
 		return REASON_UNKNOWN;
-	/*
-	 * Require a name that Kea can register. Suppose that the leases were
-	 * imported without their names: the records are still in use.
-	 * Test: test_rules, "imported without its name".
-	 */
 	if (is_wanted && find_obstacle(judge, lease) == REASON_CORRECT &&
 	    supersedes(judge, lease, record))
 		return REASON_REASSIGNED;
-	return is_owner
-		   ? REASON_UNKNOWN
-		   : judge_without_proof(judge, record, REASON_OTHER_LEASE);
+	/*
+	 * Keep the record from --force too, if the lease may be its owner's.
+	 * Suppose that the leases were imported without names, and perhaps
+	 * without client identifiers: the records are still in use.
+	 * Test: test_rules, "imported without its name".
+	 */
+	if (is_owner ||
+	    (!is_wanted && lease_lacks_identifier(lease, &record->dhcid)))
+		return REASON_UNKNOWN;
+	return judge_without_proof(judge, record, REASON_OTHER_LEASE);
 }
 
 enum finding_reason

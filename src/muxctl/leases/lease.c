@@ -97,6 +97,16 @@ lease_has_valid_name(const struct lease *lease)
 }
 
 bool
+lease_lacks_identifier(const struct lease *lease, const struct dhcid *dhcid)
+{
+	struct rd rdata;
+
+	rd_init(&rdata, dhcid->rdata, sizeof(dhcid->rdata));
+	return lease->identifier_type == DHCID_HARDWARE_ADDRESS &&
+	       rd_u16(&rdata) != DHCID_HARDWARE_ADDRESS;
+}
+
+bool
 lease_compute_dhcid(const struct lease *lease, const struct name *name,
     struct dhcid *dhcid)
 {

@@ -87,6 +87,10 @@ bool lease_is_reserved(const struct lease_config *config,
 /* Returns whether the lease has a valid host name with a domain (RFC 1123 2.1).
  * BIND refuses an address record at any other name. */
 bool lease_has_valid_name(const struct lease *lease);
+/* Returns whether the lease has only a hardware address, while the DHCID was
+ * computed from another type of identifier (RFC 4701 3.3). */
+bool lease_lacks_identifier(const struct lease *lease,
+    const struct dhcid *dhcid);
 /* Computes the DHCID of the lease's client for a lower-case name (RFC 4701
  * 3.5). Returns false if libcrypto fails. */
 bool lease_compute_dhcid(const struct lease *lease, const struct name *name,

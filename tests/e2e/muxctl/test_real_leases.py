@@ -437,8 +437,10 @@ def test_lost_lease_file_and_import_without_names(dhcp):
         kea.insert("dual-imported", 101)
         kea.join("rival", 102, b"dual-lost")
     assert listed(dhcp.assert_no_repair()) == {"unleased dual-lost 100",
-                                               "unleased dual-imported 101",
                                                "taken dual-lost 102"}
+    dhcp.repair("--force")
+    for server in dhcp.rig.servers:
+        assert len(addresses(server, "dual-imported")) == 2
 
 
 def test_pool_of_a_second_server(dhcp):

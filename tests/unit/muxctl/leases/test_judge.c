@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * In the rows, "pc" is pc.example.org, ".9" is 192.0.2.9, and "::a1" is
- * 2001:db8::a1. An address as an owner stands for its reverse name.
+ * 2001:db8::a1. An address as an owner stands for its reverse name. A client
+ * whose name begins with "mac" has only a hardware address.
  */
 #include "muxctl/leases/judge.h"
 
@@ -67,6 +68,12 @@ static const struct row {
 	.found = "pc .100 A* reassigned; tv .100 A absent"},
     {"imported without its name", REGISTERED, ".100 x =pc no-address no-ptr",
 	.found = "", .nunjudged = 2},
+    {"imported without its identifier", FORWARD, ".100 mac no-address no-ptr",
+	.found = "", .nunjudged = 1},
+    {"another hardware address", "mac2 A .100; mac2 DHCID mac2",
+	".100 mac no-address no-ptr", .found = "mac2 .100 A other-lease"},
+    {"a hardware address with a name", FORWARD, ".100 mac old no-ptr",
+	.found = "mac .100 A absent; pc .100 A other-lease"},
     {"another client without a name", REGISTERED, ".100 tv no-address no-ptr",
 	.found = "pc .100 A other-lease; pc .100 PTR other-lease"},
     {"lease without a PTR", REVERSE, ".100 tv no-ptr",
@@ -306,6 +313,8 @@ make_lease(const char *name, const char *client)
 	struct lease lease = {
 	    .name = to_name(name), .identifier_len = strcspn(client, " ")};
 
+	if (strncmp(client, "mac", strlen("mac")) != 0)
+		lease.identifier_type = DHCID_CLIENT_ID;
 	memcpy(lease.identifier, client, lease.identifier_len);
 	return lease;
 }
