@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The command "leases" with Kea's DHCP servers: what it repairs, and what it
 must leave alone."""
+import collections
 import concurrent.futures
 import contextlib
 import faulthandler
@@ -184,7 +185,9 @@ def test_two_hosts_repair_at_once_under_traffic(dhcp):
 
 def churn(kea, prefix, numbers):
     """Each step gives an address to a new client, or ends its lease. Some
-    clients take the name of one that has left."""
+    clients take the name of one that has left. Yields how many clients each
+    address has had."""
+    counts = collections.Counter()
     rng, clients, labels, free = random.Random(1), {}, {}, []
     for step in range(10**6):
         number = rng.choice(numbers)
@@ -193,6 +196,7 @@ def churn(kea, prefix, numbers):
             labels[number] = (free.pop(0) if free and step % 3 == 0
                               else clients[number].encode())
             kea.join(clients[number], number, labels[number])
+            counts[number] += 1
         else:
             client = clients.pop(number)
             free.append(labels[number])
@@ -200,7 +204,7 @@ def churn(kea, prefix, numbers):
                 kea.expire(number)
             else:
                 kea.release(client, number)
-        yield True
+        yield counts
 
 
 @pytest.mark.slow
@@ -214,20 +218,20 @@ def test_outage_of_ten_minutes(rig):
     dhcp.daemon.stop()
     end = time.monotonic() + 600
     while time.monotonic() < end:
-        next(steps)
+        counts, _ = next(steps)  # the same in both families
         threading.Event().wait(2)  # sets the rate of the clients
     dhcp.daemon = dhcp.start_daemon(
         listen_udp=dhcp.daemon.settings["listen_udp"])
     dhcp.settle(dhcp.kea)
     assert records(rig.servers[0]) != records(rig.control)
-    falls_short = kea_version() > (2, 2) and listed(
-        dhcp.repair().partition("After the repair")[2])
-    if falls_short or kea_version() <= (2, 2):
-        dhcp.repair("--force")
+    if kea_version() > (2, 2):
+        # Kea knows only the last client of an address (CLIENTS 1.4).
+        remaining = listed(dhcp.repair().partition("After the repair")[2])
+        assert all(counts[int(line.split()[2])] > 1 for line in remaining
+                   if line.startswith("unleased"))
+    dhcp.repair("--force")
     # An old DHCID stays if a new client has both its name and its address.
     dhcp.assert_like_control(except_type="DHCID")
-    if falls_short:
-        pytest.xfail("needs --force: Kea knows only an address's last client")
 
 
 def test_deletions_use_the_key_of_kea(dhcp):
@@ -441,6 +445,19 @@ def test_lost_lease_file_and_import_without_names(dhcp):
     dhcp.repair("--force")
     for server in dhcp.rig.servers:
         assert len(addresses(server, "dual-imported")) == 2
+
+
+def test_restored_lease_does_not_displace_its_successor(dhcp):
+    kea = dhcp.kea
+    kea.join("previous", 100)
+    backup, copied_s = kea.lease_file.read_bytes(), time.time()
+    kea.expire(100)
+    kea.join("current", 100)
+    wait_for(lambda: time.time() > copied_s + 5, "the uptime is not exact")
+    with kea.stopped():
+        kea.lease_file.write_bytes(backup)
+    assert listed(dhcp.assert_no_repair()) == {"unleased current 100",
+                                               "taken previous 100"}
 
 
 def test_pool_of_a_second_server(dhcp):
