@@ -121,8 +121,7 @@ become_socket_owner(const struct survey *survey)
 	for (i = 0; i < survey->nservers; i++) {
 		const char *path = survey->servers[i].path;
 
-		/* Do not follow a link, by which Kea's user could select root.
-		 */
+		/* Follow no link, by which Kea's user could select root. */
 		if (lstat(path, &st) == -1)
 			return fail(path, strerror(errno));
 		if (!S_ISSOCK(st.st_mode))
@@ -160,8 +159,8 @@ prepare(struct survey *survey, const struct cmd_leases_options *options)
 
 /* The comparison and the repair */
 
-/* Returns whether a configured name only stands for the zones below it. In case
- * of doubt it is a zone, whose transfer then reports the fault. */
+/* Returns whether a configured name only stands for the zones below it. If a
+ * target fails, it counts as a zone, whose transfer then reports the fault. */
 static bool
 is_parent_domain(struct session *session, const struct name *name,
     target_set enabled)
@@ -233,8 +232,7 @@ repair(struct survey *survey, bool is_confirmed)
 	if (!removal_run(survey))
 		return false;
 	end_progress();
-	/* Keep the unleased records that are left, which nobody has confirmed.
-	 */
+	/* Let no lease replace an unleased record that is still there. */
 	judge->is_forced = false;
 	/*
 	 * Let the deletions arrive. Suppose that a slow target still has a

@@ -94,8 +94,9 @@ class KeaDhcp(Server):
         file = self.dir / "kea.json"
         file.write_text(json.dumps({f"Dhcp{self.FAMILY}": self.conf}))
         self.dir.chmod(0o750)
-        for path in (self.dir, file) * needs.IS_ROOT:
-            shutil.chown(path, KEA_USER, KEA_USER)
+        if needs.IS_ROOT:
+            for path in self.dir, file:
+                shutil.chown(path, KEA_USER, KEA_USER)
 
     def command(self):
         program = unconfined(find_program(f"kea-dhcp{self.FAMILY}"), self.dir)

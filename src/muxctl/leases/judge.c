@@ -151,7 +151,7 @@ is_in_forward_zone(const struct judge *judge, struct name name)
 	return true;
 }
 
-/* Returns why a lease cannot be compared with DNS, or REASON_CORRECT. */
+/* Returns the reason to skip a lease, or REASON_CORRECT. */
 static enum finding_reason
 find_obstacle(const struct judge *judge, const struct lease *lease)
 {
@@ -188,6 +188,16 @@ compare_name(const void *name, const void *element)
 	return name_cmp(name, &(*lease)->name);
 }
 
+/* Returns whether Kea may have registered a lease with this DHCID. */
+static bool
+may_be_registered(struct judge *judge, const struct lease *lease,
+    const struct dhcid *dhcid)
+{
+	if (has_reverse_zone(judge, lease))
+		return has_dhcid(judge, reverse_name(&lease->address), dhcid);
+	return identifies(judge, dhcid, lease, &lease->name);
+}
+
 /* Returns whether an address record may have been written after Kea's update
  * for an active lease of its owner, and thus by hand. */
 static bool
@@ -198,16 +208,10 @@ may_be_edited(struct judge *judge, const struct finding *record)
 
 	if (has_dhcid(judge, reverse_name(&record->address), &record->dhcid))
 		return false;
-	for (; i < judge->nleases &&
-	       name_eq(&judge->by_name[i]->name, &record->host);
-	     i++) {
-		const struct lease *lease = judge->by_name[i];
-
-		if (has_reverse_zone(judge, lease)
-			? has_dhcid(judge, reverse_name(&lease->address),
-			      &record->dhcid)
-			: identifies(judge, &record->dhcid, lease,
-			      &lease->name))
+	for (; i < judge->nleases; i++) {
+		if (!name_eq(&judge->by_name[i]->name, &record->host))
+			break;
+		if (may_be_registered(judge, judge->by_name[i], &record->dhcid))
 			return true;
 	}
 	return false;
@@ -222,9 +226,9 @@ supersedes(struct judge *judge, const struct lease *lease,
 	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
 
 	/*
-	 * Doubt a lease from before Kea's start, unless DNS confirms it.
-	 * Suppose that the lease file is from a backup: the record is the newer
-	 * one. Test: test_rules, "restored lease".
+	 * Ignore a lease from before Kea's start, unless DNS confirms it.
+	 * Suppose that the lease file is from a backup: the record is newer.
+	 * Test: test_rules, "restored lease".
 	 */
 	if (lease->predates_start &&
 	    !has_dhcid(judge, reverse_name(&lease->address), &dhcid))
@@ -475,9 +479,10 @@ has_previous_address(struct judge *judge, const struct lease *lease,
 	const struct lease_scope *subnet = lease->scope;
 	struct lease_list holders;
 	struct dhcid dhcid;
-	size_t i;
 	struct finding old;
+	size_t i;
 
+	/* A subnet precedes its pools. */
 	while (subnet->is_pool)
 		subnet--;
 	if (record == NULL || !read_record(node, record, &old) ||
@@ -486,8 +491,7 @@ has_previous_address(struct judge *judge, const struct lease *lease,
 	if (!owns(judge, lease, node, target) ||
 	    !lease_is_reserved(&judge->config, lease))
 		return false;
-	/* Another DHCP server may have leased that address to the host since.
-	 */
+	/* Another DHCP server may have leased that address to the host. */
 	holders = lease_find(&judge->leases, &old.address);
 	for (i = 0; i < holders.count; i++) {
 		if (name_eq(&holders.leases[i].name, &lease->name))
@@ -506,7 +510,7 @@ has_previous_address(struct judge *judge, const struct lease *lease,
 	return has_dhcid(judge, reverse_name(&old.address), &dhcid);
 }
 
-/* Sets the reason of a claim, unless its name is known to be taken. */
+/* Sets the reason of a claim, unless it is already taken or skipped. */
 static void
 set_reason(struct claim *claim, enum finding_reason reason)
 {

@@ -169,8 +169,7 @@ delete_record(struct removal *removal, const struct finding *finding)
 	return survey->fail(name_text(&owner, name), text);
 }
 
-/* Deletes a record, and then its DHCID. Returns false if a DHCP server fails.
- */
+/* Deletes a record, and then its DHCID. Returns false if Kea fails. */
 static bool
 delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 {

@@ -25,8 +25,7 @@ static const struct row {
 	const char *records; /* "OWNER TYPE DATA [@TARGET]" */
 	/* "ADDRESS NAME [=CLIENT] [PROPERTY ...]", the oldest first. */
 	const char *leases;
-	/* "NAME ADDRESS TYPE REASON". With "TYPE*", the DHCID is deleted too.
-	 */
+	/* "NAME ADDRESS TYPE REASON". "TYPE*" also deletes the DHCID. */
 	const char *found;
 	size_t nunjudged;
 	bool is_forced, is_synced;
