@@ -118,9 +118,9 @@ class Site:
 
 @pytest.fixture(name="make_site")
 def fixture_make_site(stack, start, pair):
-    def make(*keys, servers=pair):
+    def make(*keys, servers=pair, host="127.0.0.1"):
         daemon = start(servers, keys or [key("kea.", leases_only=True)],
-                       listen_udp=f"127.0.0.1:{free_port()}", audit_log=True,
+                       listen_udp=f"{host}:{free_port()}", audit_log=True,
                        control_socket=True, **mux.LONG_DEADLINE)
         kea = stack.enter_context(ScriptedKea(daemon.directory / "kea"))
         return Site(daemon, servers, kea)
@@ -301,6 +301,8 @@ def test_dhcid_stays_beside_a_record_that_was_added_by_hand(make_site):
                          ids=["refuses", "drops"])
 def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site = make_site()
+    if fault is fake.drop:  # only the first deletion waits for its timeout
+        site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
     for server in site.servers:
         server.default = lambda r, server=server: (
             fault if r.msg.updates and r.msg.zone[0].owner == wire.name(FORWARD)
@@ -317,10 +319,12 @@ REMOTE = dict(sources="192.0.2.21")
     ({}, {}, 'give its key types = [ "default", "DHCID" ]'),
     ({}, dict(types=["default", "DHCID"]), None),
     (REMOTE, {}, None),
+    (dict(sources="127.0.0.9"), {}, None),
     ({}, dict(REMOTE, leases_only=True), "no key for leases allows this host"),
 ])
 def test_only_keas_key_is_used(make_site, admin, kea, error):
-    site = make_site(key("admin.", **admin), key("kea.", **kea))
+    site = make_site(key("admin.", **admin), key("kea.", **kea),
+                     host="127.0.0.2")
     done = site.run(*REPAIR, status=1 if error else 0)
     if error:
         assert error in done.stderr
@@ -330,7 +334,21 @@ def test_only_keas_key_is_used(make_site, admin, kea, error):
         assert not site.daemon.log.find(r"audit.*admin\.")
 
 
+def test_several_keys_for_leases_are_no_error(make_site):
+    site = make_site(key("kea.", leases_only=True),
+                     key("kea-2.", leases_only=True))
+    site.run(*REPAIR, status=0)
+
+
 # Zones
+
+
+def test_parents_records_in_a_child_zone_are_ignored(make_site, stack):
+    zones = [*ZONES, f"pc.{FORWARD}"]
+    server = stack.enter_context(ZoneServer("one", zones))
+    site = make_site(key("kea.", zones=zones), servers=[server])
+    server.zones = dict(reversed(server.zones.items()))  # the child first
+    assert f"{ADDRESS} (PTR): " in site.run(status=1).stdout
 
 
 def test_only_real_zones_of_keas_key_are_transferred(make_site):
