@@ -184,8 +184,19 @@ def databases_locked(site):
 
 
 def zone_not_loaded(site):
-    with site.servers[0].stopped():
-        (site.servers[0].dir / f"{BRANCH}zone").write_text("mistake")
+    """BIND keeps running. If the daemon noticed a restart of its only server,
+    it would rightly allow the zone 55 seconds to return."""
+    def reconfigure(zones):
+        bind.zones = zones
+        bind.configure()
+        bind.rndc("reconfig")
+    bind = site.servers[0]
+    zones = bind.zones
+    bind.rndc("sync", "-clean", BRANCH)  # so that BIND has nothing to write
+    reconfigure([zone for zone in zones if zone != BRANCH])
+    (bind.dir / f"{BRANCH}zone").write_text("mistake")
+    reconfigure(zones)
+    wait_for(lambda: "not loaded due to errors" in bind.log(), "it is loaded")
 
 
 def zone_on_no_server(site):
