@@ -299,9 +299,16 @@ class DhcpSite:
         if self.daemon.process.poll() is None:
             self.tee.wait_finished(self.d2)
 
+    def wait_equal(self):
+        """With "available", D2 can finish before a slower server's write."""
+        first, *others = self.rig.servers
+        eventually(lambda: {line for other in others
+                            for line in records(other) ^ records(first)}, set())
+
     @contextlib.contextmanager
     def outage(self):
         """Only the control gets the updates, as if D2 had given up on them."""
+        self.wait_equal()
         self.is_losing = True
         yield
         self.is_losing = False
@@ -330,6 +337,7 @@ class DhcpSite:
 
     def assert_no_repair(self, *options, status=0):
         """--repair changes no record. Returns its output."""
+        self.wait_equal()
         with self.rig.unchanged(records):
             return self.repair(*options, status=status)
 
