@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Counts the hosts that are wrong in DNS after kea-dhcp-ddns has added, renewed
-or removed them all at once, on slow storage or over a bad network.
+"""Counts the hosts that are wrong in DNS after kea-dhcp-ddns has added them,
+added them again, or removed them all at once, on slow storage or over a bad
+network.
 
     sh tests/bench/run.sh --burst [--names N,N] [--rounds N] [--other FILE]
         [CASE ...]
@@ -175,7 +176,7 @@ def main():
     for label, binary in args.programs.items():
         setups[f"{label}-sync"] = binary, True
         setups[label] = binary, False
-    print("hosts  case      wrong after:       add   renew  remove")
+    print("hosts  case      wrong after:       add   again  remove")
     with tempfile.TemporaryDirectory() as directory:
         library = shim.build(pathlib.Path(directory))
         for count in args.names:

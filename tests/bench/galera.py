@@ -62,11 +62,12 @@ class Arbitrator(servers.Server):
         return "-> SYNCED" in self.log()
 
 
-def start_cluster(stack, directory, key):
-    """Starts two nodes and an arbitrator. Returns the PowerDNS of each node."""
+def start_cluster(stack, directory, key, prepare):
+    """Starts two nodes and an arbitrator. Returns the PowerDNS of each node.
+    prepare(node) is applied to each node before it starts."""
     enter = stack.enter_context
-    first_node = enter(Node())
-    second_node = enter(Node(first_node))
+    first_node = enter(prepare(Node()))
+    second_node = enter(prepare(Node(first_node)))
     enter(Arbitrator(directory / "garbd", first_node))
     first = enter(SqlPowerDNS(first_node, directory / "t0", [key]))
     second_node.sql("SET wsrep_sync_wait = 1; "

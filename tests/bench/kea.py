@@ -33,7 +33,9 @@ KEA_TIMEOUT_MS = 4000  # as "ddns-muxctl export kea" writes it
 DEFAULT_DEADLINE_MS = 400
 TARGETS = 2
 BURST_HOSTS = range(1000000, 1000200)  # those of the second Kea
-STEPS = {"add": "add", "renew": "add", "remove": "remove"}  # Kea's requests
+# Kea's requests for each host. It sends those of a renewal only if
+# ddns-update-on-renew is set.
+STEPS = {"add": ["add"], "renew": ["remove", "add"], "remove": ["remove"]}
 SERVER_KEY, KEA_KEY, SECOND_KEY = map(servers.random_key,
                                       ("server.", "kea.", "second."))
 
@@ -53,6 +55,7 @@ CASES = {
     **{f"{kind}-slow": Case(kind, fsync_ms=20) for kind in KINDS},
     "mariadb": Case("mariadb", ("direct", "control", "sync")),
     "galera": Case("mariadb", ("galera", "sync")),
+    "galera-slow": Case("mariadb", ("galera", "sync"), fsync_ms=20),
     "lone": Case("pdns", inflight=1),
     "distant": Case("pdns", round_trip_s=0.1),
     "beside": Case("pdns", inflight=1, is_beside_burst=True)}
@@ -83,10 +86,15 @@ class Kea:
 
     def change(self, kind, hosts, inflight, **lease):
         """Adds or removes hosts by number. Returns the seconds taken."""
-        count = len(hosts)
+        return self.send([kind], hosts, inflight, **lease)
+
+    def send(self, kinds, hosts, inflight, **lease):
+        """Sends requests of these kinds for one host after another. Returns the
+        seconds until Kea has finished all."""
         requests = [servers.name_change(
             kind, f"client-{n}", name_of(n), address_of(n), **lease)
-            for n in hosts]
+            for n in hosts for kind in kinds]
+        count = len(requests)
         self.log.seek(0, 2)
         text, sent, done, start_s = "", 0, 0, time.perf_counter()
         while done < count:
@@ -108,6 +116,7 @@ class Site:
 
     def __init__(self, stack, library, case, setup, binary):
         self.stack, self.case = stack, case
+        self.synced_mux = None
         self.dir = pathlib.Path(
             stack.enter_context(tempfile.TemporaryDirectory()))
         self.storage = stack.enter_context(shim.controlled(library))
@@ -127,18 +136,22 @@ class Site:
 
     def start_servers(self, setup):
         if setup == "galera":
-            return start_cluster(self.stack, self.dir, SERVER_KEY)
+            return start_cluster(self.stack, self.dir, SERVER_KEY,
+                                 self.on_storage)
         return [self.start_server(self.dir / f"t{i}")
                 for i in range(1 if setup == "direct" else TARGETS)]
 
     def start_server(self, directory):
         enter = self.stack.enter_context
         if self.case.kind == "mariadb":
-            return enter(
-                SqlPowerDNS(enter(DurableMariaDB()), directory, [SERVER_KEY]))
+            database = enter(self.on_storage(DurableMariaDB()))
+            return enter(SqlPowerDNS(database, directory, [SERVER_KEY]))
         server = KINDS[self.case.kind](directory, [SERVER_KEY])
-        return enter(
-            self.storage.preload(server) if self.case.fsync_ms else server)
+        return enter(self.on_storage(server))
+
+    def on_storage(self, server):
+        """Gives a server the slow storage of the case, if any. Returns it."""
+        return self.storage.preload(server) if self.case.fsync_ms else server
 
     def connect(self, server):
         """Returns the port at which the server is as distant as it should."""
@@ -158,6 +171,7 @@ class Site:
             require_confirmation="available", **sync))
         if sync:
             wait_in_sync(daemon)
+            self.synced_mux = daemon
         return daemon
 
     def start_kea(self, name, key, port):
@@ -172,22 +186,25 @@ class Site:
 
     def run_round(self, hosts):
         """Returns the seconds that each step takes."""
-        def run_step(change):
+        def run_step(kinds):
             return max(pool.map(
-                lambda kea: kea.change(change, hosts, self.case.inflight),
+                lambda kea: kea.send(kinds, hosts, self.case.inflight),
                 self.keas))
 
         is_done = threading.Event()
         with concurrent.futures.ThreadPoolExecutor() as pool:
             bursts = pool.submit(self.run_bursts, is_done)
             try:
-                return [run_step(change) for change in STEPS.values()]
+                return [run_step(kinds) for kinds in STEPS.values()]
             finally:
                 is_done.set()
                 bursts.result()
 
     def count_lost(self):
         """The failed requests, and the records that the rounds have left."""
+        # Kea may have its response before the slower server has the update.
+        if self.synced_mux:
+            wait_in_sync(self.synced_mux)
         empty = set().union(*map(servers.zone_at_start, servers.ZONES))
         return sum(kea.failed for kea in self.keas) + sum(
             len(servers.without_metadata(server.contents()) - empty)
@@ -218,12 +235,12 @@ def measure(library, name, count, args):
             cells = (f"{count * args.rounds / sum(times_s):7.1f} "
                      f"{ratio(base_s, times_s)}"
                      for times_s, base_s in zip(zip(*rounds[label]), bases))
-            print(f"{name:9} {label:7}", *cells, site.count_lost(), flush=True)
+            print(f"{name:11} {label:7}", *cells, site.count_lost(), flush=True)
 
 
 def main():
     args = parse_args(__doc__, 5, tuple(CASES), names=[200])
-    print("case      set-up ",
+    print("case        set-up ",
           *(f"{step:>5}/s  ratio".ljust(30) for step in STEPS), "lost")
     with tempfile.TemporaryDirectory() as directory:
         library = shim.build(pathlib.Path(directory))
