@@ -1,8 +1,10 @@
 # SPDX-License-Identifier: ISC
-"""Follows README's plain fan-out, as root under systemd, and without root."""
+"""README's configuration as a plain fan-out, under systemd and without root,
+and the trial of doc/INSTALL.md 1.1."""
 import base64
 import os
 import re
+import shlex
 import subprocess
 
 import pytest
@@ -11,8 +13,8 @@ import guide
 import mux
 import needs
 from daemon_util import wait_for
-from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, Site, holds,
-                        merged_into_kea)
+from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH, Site, follows,
+                        holds, merged_into_kea, metadata, set_up)
 from hosts import LIMIT
 from namespace import free_port
 from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
@@ -21,8 +23,16 @@ from sync_rig import eventually
 from systemd_host import BootedHost
 from wire import Key
 
-CONFIGURATION = guide.figure("README 0", "incoming_tsig")
-CREATE_KEYS = guide.figure("README 0", "genkey")
+WITH_SYNC = guide.figure("README 0", "incoming_tsig")
+CONFIGURATION = re.sub(r".*# sync\n", "", WITH_SYNC)
+KEA_KEY = "kea-ddns-key"
+SERVER_KEYS = "ddns-mux-pdns-1", "ddns-mux-pdns-2"
+
+
+def test_readme_shows_the_output_of_leases():
+    """The test of CLIENTS 1.4 compares that output with the real one."""
+    assert guide.figure("README 5", "stale") in guide.figure("CLIENTS 1.4",
+                                                             "stale")
 
 
 # Without root
@@ -38,17 +48,19 @@ class Trial:
         subprocess.run(["install", mux.BINARY, mux.CTL, daemon.directory],
                        check=True)
         daemon.binary = daemon.directory / "ddns-mux"
-        self.shell(CREATE_KEYS)
+        for name in KEA_KEY, *SERVER_KEYS:
+            self.shell(f"ddns-muxctl genkey --write {name}")
         self.port = free_port()
         self.servers = [
             stack.enter_context(PowerDNS(tmp_path / name, [self.key(name)]))
-            for name in ("pdns-1", "pdns-2")]
-        text = CONFIGURATION + guide.figure("README 0", "state_dir")
+            for name in SERVER_KEYS]
+        text = CONFIGURATION + mux.settings_text(dict(
+            state_dir=str(daemon.directory),
+            control_socket=str(daemon.directory / "control.sock")))
         for old, new in (("127.0.0.1:5320", f"{HOST}:{self.port}"),
                          ("192.0.2.1", f"{HOST}:{self.servers[0].port}"),
                          ("192.0.2.2", f"{HOST}:{self.servers[1].port}"),
-                         ("example.org", FORWARD),
-                         ("/home/me/mux", str(daemon.directory))):
+                         ("example.org.", FORWARD)):
             assert old in text
             text = text.replace(old, new)
         daemon.file.write_text(edit(text))
@@ -57,9 +69,9 @@ class Trial:
         stack.enter_context(daemon)
 
     def shell(self, script, status=0):
+        script = re.sub(r"ddns-mux\w* ", r"./\g<0>-f ddns-mux.conf ", script)
         done = subprocess.run(
-            ["sh", "-ec", re.sub(r"ddns-mux\w*", r"./\g<0> -f ddns-mux.conf",
-                                 script)], cwd=self.daemon.directory,
+            ["sh", "-ec", script], cwd=self.daemon.directory,
             capture_output=True, text=True, check=False, **self.user)
         assert done.returncode == status, done
         return done.stdout + done.stderr
@@ -69,24 +81,26 @@ class Trial:
         secret = re.search('secret "(.*)"', text)[1]
         return Key(f"{name}.", base64.b64decode(secret))
 
-    def update(self, line):
-        return send_update(self.port, self.key("kea"), [line])
+    def add(self, record):
+        """Adds a record if its name is free, as leases_only demands."""
+        return send_update(self.port, self.key(KEA_KEY),
+                           [f"nxdomain {record.split()[0]}", f"add {record}"])
 
 
 @pytest.mark.core
-@pytest.mark.parametrize("strategy, rcode_in_outage", [
-    ("all", "SERVFAIL"), ("any", "NOERROR")])
-def test_example_works_without_root(stack, tmp_path, strategy, rcode_in_outage):
-    trial = Trial(stack, tmp_path,
-                  lambda text: text.replace('"all"', f'"{strategy}"'))
+@pytest.mark.parametrize("setting, rcode_in_outage", [
+    ("", "SERVFAIL"), ('require_confirmation = "any";', "NOERROR")],
+    ids=["all", "any"])
+def test_example_works_without_root(stack, tmp_path, setting, rcode_in_outage):
+    trial = Trial(stack, tmp_path, lambda text: text + setting)
     record = f"laptop.{FORWARD} 60 A 192.0.2.100"
-    assert trial.update(f"add {record}") == "NOERROR"
+    assert trial.add(record) == "NOERROR"
     eventually(lambda: [transfer(server.port, FORWARD)
                         for server in trial.servers],
                2 * [zone_at_start(FORWARD) | {record}])
     trial.shell("ddns-mux -n; ddns-muxctl reload; ddns-muxctl lookup laptop")
     trial.servers[1].stop()
-    assert trial.update("delete laptop") == rcode_in_outage
+    assert trial.add(f"phone.{FORWARD} 60 A 192.0.2.101") == rcode_in_outage
 
 
 @pytest.mark.core
@@ -101,7 +115,7 @@ def test_names_and_zones_are_optional(stack, tmp_path):
 
     trial.servers[1].stop()
     address = f"{HOST}:{trial.servers[1].port}"
-    trial.update(f"add laptop.{FORWARD} 60 A 192.0.2.100")
+    trial.add(f"laptop.{FORWARD} 60 A 192.0.2.100")
     trial.daemon.wait_log(f"info: target {address}: ")
     assert not trial.daemon.log.find(f"{address} {address}")
     assert "give the full name" in trial.shell("ddns-muxctl lookup three", 2)
@@ -117,24 +131,48 @@ def test_init_names_a_missing_directory(stack, tmp_path):
     trial.shell(f"mkdir new; {init}")
 
 
-@needs.namespaces
-def test_keys_of_a_trial_are_removed(stack):
-    """They then neither work, nor keep the real keys from being installed."""
-    site = Site(stack)
-    deletion = re.search('After the trial, run "(.*?)"',
-                         (mux.ROOT / "README").read_text())[1]
+@pytest.mark.core
+def test_readme_shows_the_file_that_init_writes(stack, tmp_path):
+    def words(text):
+        return re.sub("#.*", "", text).split()
+    trial = Trial(stack, tmp_path, str)
+    init, = guide.section("README 1")[0].commands
+    trial.shell("mkdir new; " + init.script.replace("init", "-f new/conf init"))
+    assert words(trial.shell("cat new/conf")) == words(WITH_SYNC)
 
-    def install_new_keys():
-        site.kea.run(f"rm -f /etc/ddns-mux/*.key; {CREATE_KEYS}")
-        site.follow("README 2")
-        site.kea.run("ddns-muxctl probe")
-    site.kea.write(MUX_CONF, CONFIGURATION)
-    install_new_keys()
-    for name in "pdns-1", "pdns-2":
-        site.host(name).run(deletion.replace("pdns-1", name))
-    probed = site.kea.shell("ddns-muxctl probe").stdout
-    assert probed.count("our key is rejected") == 4
-    install_new_keys()
+
+def as_user(script):
+    """Returns the command that runs a script in the trial's home directory."""
+    return ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups",
+            "env", "-C", "/run/home", "HOME=/run/home", "PATH=/usr/bin",
+            "sh", "-ec", script]
+
+
+@follows("INSTALL 1.1")
+def test_trial_leaves_the_real_site_alone(empty_site):
+    """The trial uses the host and the name servers of a working site."""
+    site, kea = set_up(empty_site), empty_site.kea
+    servers = site.host("pdns-1"), site.host("pdns-2")
+    create, start, update, clean_up = guide.section("INSTALL 1.1")
+    before = list(map(metadata, servers))
+    kea.run("install -d -o nobody /run/home; "
+            f"install -D -t /run/home/build-demo {mux.BINARY} {mux.CTL}")
+    site.do(create)
+
+    path, *prepare, first, second, daemon = site.take(start).text.splitlines()
+    kea.run(shlex.join(as_user("\n".join([path, *prepare]))))
+    session = f"{path}; cd ~/trial\n"
+    for export in map(SSH.fullmatch, (first, second)):
+        site.ssh(kea.run(shlex.join(as_user(session + export[1]))), export[2])
+    output = kea.run(shlex.join(as_user(
+        f"{session}{daemon}\ntrap 'kill $!; wait' EXIT\n"
+        "until ddns-muxctl -f conf wait; do kill -0 $!; done\n"
+        + site.take(update).text)))
+    for server in servers:
+        assert holds(server, "a.trial.test") == ["192.0.2.7"], output
+
+    site.do(clean_up)
+    assert list(map(metadata, servers)) == before
 
 
 # As a service
@@ -178,8 +216,7 @@ def obtain_lease(site):
 
 
 def run_every_command(kea):
-    """Except init, which the example replaces, and leases, which needs a hook.
-    """
+    """Except init and leases, which the test has already run."""
     listed = re.findall(r'(?m)^    {"([a-z-]+)",', (
         mux.ROOT / "src/muxctl/muxctl.c").read_text())
     assert set(listed) - {c.split()[0] for c in COMMANDS} == {
@@ -221,8 +258,8 @@ def test_example_works_as_a_service(stack, origin):
         kea.run("test ! -e /usr/src/ddns-mux/config.status")
     else:
         kea.systemd.install()
+    site.follow("README 1")
     kea.write(MUX_CONF, CONFIGURATION)
-    kea.run(CREATE_KEYS)
     run_in_foreground(kea)
     for step in 2, 3, 4:
         site.follow(f"README {step}", merged_into_kea)
