@@ -140,7 +140,7 @@ def for_installed_kea(script):
 
 
 RESULT = (r"DHCP_DDNS_(ADD_SUCCEEDED|REMOVE_SUCCEEDED|ADD_FAILED"
-          r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR) ")
+          r"|REMOVE_FAILED|NO_FWD_MATCH_ERROR|NO_REV_MATCH_ERROR) ")
 SSH = re.compile(r"(?s)(.*)\|\s+ssh root@(\S+)[\s\\]+(.*)")
 CHECKED_RESTART = re.compile(r"(?s)(.*) &&\s+service (\S+) restart")
 RELOAD_OF_D2 = "kill -HUP $(cat /run/kea/kea-dhcp-ddns.kea-dhcp-ddns.pid)"

@@ -180,7 +180,6 @@ class Dhcpd(Server):
     CONF = """\
 authoritative;
 ping-check false;
-ddns-update-style standard;
 ddns-domainname "example.org.";
 subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
 """
@@ -202,16 +201,16 @@ subnet 192.0.2.0 netmask 255.255.255.0 { range 192.0.2.77; }
         return "Server starting service" in self.log()
 
 
-@needs.namespaces
-@needs_dhcpd
-@pytest.mark.parametrize("port", [53])
-def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
+def take_and_release(env, tmp_path, stack, style):
+    """Has dhcpd register a client, which then releases its lease. Returns
+    dhcpd."""
     sh("ip link add br0 up type bridge; ip addr add 192.0.2.1/24 dev br0")
     stack.callback(sh, "ip link del br0")
     here = SimpleNamespace(pid=str(os.getpid()))
     laptop = stack.enter_context(DhcpClient(here, "laptop", "192.0.2.77"))
     stack.callback(sh, "ip link del h77")  # the kernel would do it too late
     text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.7")
+    text = f"ddns-update-style {style};\n{text}"
     dhcpd = stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
     laptop.lease("laptop")
     env.wait_record(f"laptop.{ZONE}", "A", "192.0.2.77")
@@ -219,9 +218,31 @@ def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
     # dhcpd removes the PTR record only if it has seen the response.
     wait_for(lambda: "Added reverse map" in dhcpd.log(), "no response", 20)
     laptop.release()
+    return dhcpd
+
+
+@needs.namespaces
+@needs_dhcpd
+@pytest.mark.parametrize("port", [53])
+def test_dhcpd_adds_and_removes_a_lease(env, tmp_path, stack):
+    take_and_release(env, tmp_path, stack, "standard")
     wait_for(lambda: not any("laptop" in row[0] + row[2]
                              for s in env.servers for row in s.rows()),
              "a name remains", 20)
+
+
+@needs.namespaces
+@needs_dhcpd
+@pytest.mark.parametrize("style", ["standard", "interim"])
+def test_leases_only_needs_the_standard_style(start, tmp_path, stack, style):
+    server = stack.enter_context(SIGNERS["pdns"](
+        tmp_path / "pdns", [random_key("mux.")], zones=[FORWARD, REVERSE4]))
+    daemon = start([server.as_target("pdns")], [KEY.config(leases_only=True)],
+                   listen_udp=f"{HOST}:53", listen_tcp=f"{HOST}:53")
+    dhcpd = take_and_release(Env(daemon, 53, [server]), tmp_path, stack, style)
+    wait_for(lambda: "Removed reverse map" in dhcpd.log(), "no removal", 20)
+    has_name = any("laptop" in row[0] for row in server.rows())
+    assert has_name == (style == "interim")
 
 
 # Certificates

@@ -68,6 +68,27 @@ def test_upgrade_with_a_typo_says_whether_the_daemon_runs(host, targets):
     assert_serves("127.0.0.1")
 
 
+def test_changed_credential_needs_a_restart(host, targets):
+    def use_secret(key):
+        mux.write_secret(host.path("/etc/secret"), key.config()["key"])
+    use_secret(wire.Key(wire.GOLDEN_KEY.name, bytes(range(1, 65))))
+    override = host.path("/etc/systemd/system/ddns-mux.service.d/secret.conf")
+    override.parent.mkdir()
+    override.write_text("[Service]\nLoadCredential=secret:/etc/secret\n")
+    host.run("systemctl", "daemon-reload")
+    # systemd mounts the credentials from another mount namespace.
+    host.run("mount", "--make-shared", "/run")
+    host.configure(targets("one"), **listen("127.0.0.1"), keys=[dict(
+        name=wire.GOLDEN_KEY.name, algorithm=wire.GOLDEN_KEY.algorithm,
+        key_file="/run/credentials/ddns-mux.service/secret")])
+    host.systemctl("start")
+    use_secret(wire.GOLDEN_KEY)
+    host.systemctl("reload")
+    host.wait_journal("notice", "no setting has changed")
+    host.systemctl("restart")
+    assert_serves("127.0.0.1")
+
+
 # The journal
 
 
