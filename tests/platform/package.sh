@@ -92,6 +92,7 @@ check_files()
 	./usr/share/doc/ddns-mux/ddns-mux.rules.yml
 	./usr/share/doc/ddns-mux/examples/ddns-mux.conf.example
 	./usr/share/doc/ddns-mux/grafana.json
+	./usr/share/doc/ddns-mux/outage.png
 	./usr/share/doc/ddns-mux/subzone-gmysql.conf
 	./usr/share/doc/ddns-mux/subzone-gmysql.sql
 	./usr/share/doc/ddns-mux/subzone-gpgsql.conf
