@@ -18,9 +18,10 @@ import pytest
 import guide
 import status_check
 from daemon_util import wait_for
-from hosts import LIMIT, Host, Network
+from hosts import LIMIT, DhcpClient, Host, Network
 from mux import ROOT
 from servers import CONFLICT_MODES, kea_reads_secret_files, name_change
+from site_check import check_site
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "pdns-1": "192.0.2.1", "pdns-2": "192.0.2.2",
@@ -34,6 +35,7 @@ MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2_SECRET = "/etc/kea/ddns.secret"
 D2 = "kea-dhcp-ddns-server"
+DHCP4, DHCP4_CONF = "kea-dhcp4-server", "/etc/kea/kea-dhcp4.conf"
 INIT = "ddns-muxctl init --zone example.org "
 UPDATE_TIMEOUT_S = 6  # as long as Kea tries one entry of dns-servers
 
@@ -88,9 +90,11 @@ def one_site(module):
 FOLLOWED = {}
 
 
-def follows(*sections, state="OK"):
+def follows(*sections, state="OK", checks_itself=False, **purpose):
     """Decorates a test that takes a Site and must execute every block of the
-    sections. Afterwards, each ddns-mux must truthfully report this state."""
+    sections. Afterwards, each ddns-mux must truthfully report this state, and
+    the site must pass check_site(site, **purpose). A test that ends by backing
+    out, or by breaking the site, sets checks_itself and calls that earlier."""
     def decorate(test):
         FOLLOWED.update(dict.fromkeys(sections, test.__name__))
 
@@ -98,9 +102,13 @@ def follows(*sections, state="OK"):
         def followed(*args, **kwargs):
             site = next(v for v in kwargs.values() if isinstance(v, Site))
             site.undone = [b for s in sections for b in guide.section(s)]
+            site.is_checked = False
             test(*args, **kwargs)
             assert not site.undone
             site.check_status(state)
+            if not checks_itself:
+                check_site(site, **purpose)
+            assert site.is_checked, "the test has not called check_site()"
         return followed
     return decorate
 
@@ -163,6 +171,7 @@ class Site:
         self.mode = CONFLICT_MODES[0]  # of Kea's DHCP server
         self.marks, self.sender, self.sender_lock = {}, None, threading.Lock()
         self.printed = ""  # by the commands of the guides
+        self.is_checked = False  # by check_site(), during the current test
 
     def host(self, name, like=None):
         """Returns a host. On first use, creates it with its own prerequisites,
@@ -341,6 +350,44 @@ class Site:
                     if ipaddress.ip_address(address) in allowed)
         return self.host(name), listeners[-1].replace(":", " ")
 
+    # What site_check.py needs
+
+    @functools.cached_property
+    def dhcp_client(self):
+        return self.stack.enter_context(
+            DhcpClient(self.network, "client", "192.0.2.22"))
+
+    @contextlib.contextmanager
+    def serving_dhcp(self):
+        """Prepares kea-dhcp4 for "ddns-muxctl leases", and yields a client. A
+        site that runs none gets one for this time, with a pool that is apart
+        from the addresses of lease() and Leases."""
+        is_running = bool(self.kea.run("ss -Hua sport 67"))
+        old = self.kea.run(f"cat {DHCP4_CONF}")
+        new = old if is_running else merged_into_kea(
+            re.sub(r"\.100-[\d.]+", ".250-192.0.2.254", EXISTING_DHCP),
+            guide.figure("README 4", "enable-updates"))
+        for part in CONTROL_SOCKET, guide.figure("CLIENTS 1.4", "lease_cmds"):
+            if part.split()[0] not in re.sub("//.*", "", new):
+                new = merged_into_kea(new, with_local_hooks(part))
+        if new != old or not is_running:
+            self.kea.write(DHCP4_CONF, new)
+            self.kea.restart(DHCP4)
+        yield self.dhcp_client
+        if not is_running:
+            self.kea.stop(DHCP4)
+
+    def update_directly(self, host, change):
+        """Changes example.org on one server, with the key of ddns-mux. Repeats
+        the update, because PowerDNS fails it while its database is busy."""
+        entry = re.search(rf'(?s)name = "{host.name}";.*?key_file = "(.*?)"',
+                          self.kea.run("ddns-mux -nv"))
+        key = entry[1] if entry else f"/etc/ddns-mux/ddns-mux-{host.name}.key"
+        wait_for(lambda: self.kea.shell(
+            f"printf '%s\\n' 'server {host.address}' 'zone example.org' "
+            f"'{change}' send | nsupdate -v -k {key}").returncode == 0,
+            f"{host.name} refuses to {change}", LIMIT)
+
     # Logs of D2 and ddns-mux
 
     def logs(self):
@@ -487,6 +534,9 @@ EXISTING_DHCP = """{ "Dhcp4": {
     "subnet4": [ { "id": 1, "subnet": "192.0.2.0/24",
                    "pools": [ { "pool": "192.0.2.100-192.0.2.199" } ] } ] } }
 """
+CONTROL_SOCKET = """"control-socket": {
+    "socket-type": "unix", "socket-name": "/run/kea/kea4-ctrl-socket" },
+"""
 
 
 def merged_into_kea(old, part):
@@ -496,7 +546,7 @@ def merged_into_kea(old, part):
 
 def quick_start(site, dhcp=EXISTING_DHCP):
     """Executes README up to its test, with dhcp as kea-dhcp4.conf."""
-    site.kea.write("/etc/kea/kea-dhcp4.conf", dhcp)
+    site.kea.write(DHCP4_CONF, dhcp)
     for step in range(5):
         site.follow(f"README {step}", merged_into_kea)
 
