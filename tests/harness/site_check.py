@@ -9,8 +9,12 @@ import ipaddress
 import itertools
 import re
 
-from daemon_util import wait_for
+import dns.message
+import dns.query
+import dns.rcode
+
 from hosts import LIMIT
+from sync_rig import eventually
 
 ZONE = "example.org"
 ANCHOR = "/root/anchor"  # on kea; the test of a signed zone must write it
@@ -50,19 +54,24 @@ def verdicts(site, address, *queries):
                   for query in queries)).stdout)
 
 
+def answer(address, query):
+    """Returns the data for a query such as "NAME TYPE", or else the error."""
+    try:
+        response = dns.query.tcp(dns.message.make_query(*query.split()),
+                                 address, LIMIT)
+    except (OSError, EOFError) as error:
+        return error
+    if response.rcode() not in (dns.rcode.NOERROR, dns.rcode.NXDOMAIN):
+        return response.rcode()
+    return [str(data) for rrset in response.answer for data in rrset]
+
+
 def answers(host, queries):
-    """Returns {query: data} from a server, for queries such as "NAME TYPE"."""
-    # A query that came too early would stay in the cache of PowerDNS.
-    purge = "pdns_control purge; " if "pdns" in host.running else ""
-    text = host.shell(f"{purge}dig +noall +comments +answer @{host.address} "
-                      + " ".join(queries)).stdout
-    if len(re.findall("status: (NOERROR|NXDOMAIN)", text)) != len(queries):
-        return text
-    found = {query: [] for query in queries}
-    for owner, rtype, data in re.findall(
-            r"(?m)^(\S+)\s+\d+\s+IN\s+(\S+)\s+(.*)", text):
-        found[f"{owner} {rtype}"].append(data)
-    return found
+    """Returns {query: data} from the name server on a host."""
+    if "pdns" in host.running:  # which caches a query that came too early
+        host.run("pdns_control purge")
+    with host.as_origin():
+        return {query: answer(host.address, query) for query in queries}
 
 
 class Check:
@@ -79,13 +88,9 @@ class Check:
     def expect(self, changes):
         """Waits until each running server has these and all earlier changes."""
         self.expected |= changes
-        when = f" while {self.stopped.name} is stopped" if self.stopped else ""
-        for host in self.hosts:
-            if host is not self.stopped:
-                wait_for(
-                    lambda h=host: answers(h, self.expected) == self.expected,
-                    f"{host.name} lacks {changes or self.expected}{when}",
-                    LIMIT)
+        running = [host for host in self.hosts if host is not self.stopped]
+        eventually(lambda: {h.name: answers(h, self.expected) for h in running},
+                   {host.name: self.expected for host in running})
 
     def take_lease(self):
         name = next(_names)
@@ -156,6 +161,6 @@ class Check:
     def validate(self, host):
         wanted = {query: VALID if data else VALID_DENIAL
                   for query, data in self.expected.items() if ZONE in query}
-        wait_for(lambda: verdicts(self.site, host.address, *wanted)
-                 == list(wanted.values()),
-                 f"{host.name} does not validate as {wanted}", LIMIT)
+        eventually(
+            lambda: (host.name, verdicts(self.site, host.address, *wanted)),
+            (host.name, list(wanted.values())))
