@@ -367,7 +367,8 @@ class Site:
         new = old if is_running else merged_into_kea(
             re.sub(r"\.100-[\d.]+", ".250-192.0.2.254", EXISTING_DHCP),
             guide.figure("README 4", "enable-updates"))
-        for part in CONTROL_SOCKET, guide.figure("CLIENTS 1.4", "lease_cmds"):
+        for part in (CONTROL_SOCKET, FAST_RECLAMATION,
+                     guide.figure("CLIENTS 1.4", "lease_cmds")):
             if part.split()[0] not in re.sub("//.*", "", new):
                 new = merged_into_kea(new, with_local_hooks(part))
         if new != old or not is_running:
@@ -536,6 +537,10 @@ EXISTING_DHCP = """{ "Dhcp4": {
 """
 CONTROL_SOCKET = """"control-socket": {
     "socket-type": "unix", "socket-name": "/run/kea/kea4-ctrl-socket" },
+"""
+# Kea 2.6 removes the name of a released lease only when it reclaims the lease.
+FAST_RECLAMATION = """"expired-leases-processing": {
+    "reclaim-timer-wait-time": 1 },
 """
 
 
