@@ -19,6 +19,7 @@ from hosts import LIMIT
 from namespace import free_port
 from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
                      zone_at_start)
+from site_check import check_site
 from sync_rig import eventually
 from systemd_host import BootedHost
 from wire import Key
@@ -264,7 +265,18 @@ def test_example_works_as_a_service(stack, origin):
     for step in 2, 3, 4:
         site.follow(f"README {step}", merged_into_kea)
     obtain_lease(site)
+    check_site(site, fan_out="all")
     run_every_command(kea)
     site.host("pdns-2").stop("pdns")
     assert "A 192.0.2.100" in kea.shell("ddns-muxctl lookup laptop").stdout
     change_control_socket(kea)
+
+
+@follows(fan_out="any")
+def test_plain_fan_out_with_any_continues_in_an_outage(empty_site):
+    site = empty_site
+    site.follow("README 1")
+    site.kea.write(MUX_CONF, CONFIGURATION + 'require_confirmation = "any";')
+    site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    for step in 2, 3, 4:
+        site.follow(f"README {step}", merged_into_kea)
