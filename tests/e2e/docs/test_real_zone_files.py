@@ -1,0 +1,112 @@
+# SPDX-License-Identifier: ISC
+"""Checks what MAINTENANCE 2.4 and SERVERS 2.2 say about replacing and editing
+the file of a synced zone."""
+import contextlib
+import os
+import re
+import signal
+
+import pytest
+
+from adopting_steps import (BindSigning, InlineBindSigning, PowerDnsSigning,
+                            owners)
+from guide_site import EMPTY_ZONE, compare, follows, holds
+from lived_in import NS1, NS2, PRIMARY, STATIC, records
+from sync_rig import eventually
+
+BIND_FILE = "/var/lib/bind/example.org.zone"
+LOAD = {"pdns": "pdnsutil load-zone example.org new && pdns_control purge",
+        "bind": f"rndc freeze example.org && cp new {BIND_FILE} && "
+                "rndc thaw example.org"}
+LABELS = ("laptop", "added", "changed", "removed")
+OLD, NEW = "198.51.100.1", "198.51.100.2"
+SERIAL_STEP = 1000  # more than the updates during a test
+
+
+def serial(host):
+    return int(holds(host, "example.org", "SOA")[2])
+
+
+def deploy(host, program, **wanted):
+    """Returns when the server has loaded a file with these addresses."""
+    number = serial(host) + SERIAL_STEP
+    host.write("/root/new", "".join([
+        EMPTY_ZONE.replace(" 1 ", f" {number} "), STATIC[PRIMARY],
+        *(f"{label} 3600 A {data}\n" for label, data in wanted.items())]))
+    host.run(LOAD[program])
+    eventually(lambda: serial(host) >= number, True)
+
+
+def addresses(site, server):
+    return {(label, data) for owner, rtype, data in records(site, server)
+            if rtype == "A" and (label := owner.split(".")[0]) in LABELS}
+
+
+def assert_addresses(site, **expected):
+    compare(site)
+    assert addresses(site, NS1) == addresses(site, NS2) == set(expected.items())
+
+
+@contextlib.contextmanager
+def at_once(site):
+    """Pauses ddns-mux, so that it cannot refill one server from the other."""
+    group = site.kea.running["ddns-mux"].pid
+    os.killpg(group, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        os.killpg(group, signal.SIGCONT)
+
+
+@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning])
+@follows()
+def test_zone_file_is_deployed_in_turn_and_at_once(empty_site, kind):
+    site, content = empty_site, {"added": NEW, "changed": NEW}
+    kind(site).adopt()
+    site.undone = []  # this zone is not signed
+    ns1, ns2 = map(site.host, ("ns1", "ns2"))
+    for label in "changed", "removed":
+        site.update_directly(ns1, f"add {label}.example.org 3600 A {OLD}")
+    with site.serving_dhcp() as client:
+        site.mark()
+        client.lease("laptop")
+        site.wait_log("DHCP_DDNS_ADD_SUCCEEDED")
+        assert_addresses(site, laptop=client.address, changed=OLD, removed=OLD)
+
+        deploy(ns1, kind.program, **content)
+        assert "a conflict needs" in site.kea.shell(
+            "ddns-muxctl wait --timeout 50").stdout
+        deploy(ns2, kind.program, **content)
+        assert_addresses(site, laptop=client.address, removed=OLD, **content)
+        site.update_directly(ns1, "delete removed.example.org")
+        assert_addresses(site, laptop=client.address, **content)
+
+        with at_once(site):
+            for host in ns1, ns2:
+                deploy(host, kind.program, **content)
+        assert_addresses(site, **content)
+        site.check_status("OK")
+        site.kea.run("ddns-muxctl leases --repair --yes")
+        assert_addresses(site, laptop=client.address, **content)
+        client.release()
+        site.wait_log("DHCP_DDNS_REMOVE_SUCCEEDED")
+
+
+@follows()
+def test_edit_under_inline_signing_needs_a_higher_serial(empty_site):
+    site, steps = empty_site, InlineBindSigning(empty_site)
+    steps.adopt()
+    steps.sign_both()
+
+    def edit(name, step):
+        compare(site)
+        site.host("ns1").run("rndc freeze example.org")
+        site.edit(BIND_FILE, lambda old: re.sub(
+            r"\d+(?= *; serial)", lambda match: str(int(match[0]) + step), old)
+            + f"{name} 3600 A {NEW}\n", "ns1")
+        site.host("ns1").run("rndc thaw example.org")
+        steps.check()  # its lease reaches ns1 only after the file was loaded
+        compare(site)
+        return [name in owners(site, server) for server in (NS1, NS2)]
+    assert edit("raised.example.org.", 1) == [True, True]
+    assert edit("same.example.org.", 0) == [False, False]
