@@ -91,8 +91,8 @@ def test_synopsis_matches_usage(usage, manual):
 
 
 MESSAGE_MAX = 120  # characters of a format string
-# Two semicolons, or a choice of actions after one
-CHAINED = re.compile(r"\w.*; [a-z].*(; [a-z]|, or )")
+# Two semicolons, or a choice of three actions after one
+CHAINED = re.compile(r"\w.*; [a-z].*(; [a-z]|, or .*, or )")
 
 
 def messages():
