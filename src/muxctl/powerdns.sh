@@ -70,13 +70,16 @@ is_primary() {
 
 # Checks
 
+with_options='this script with "env PDNS_OPTIONS=--config-dir=DIRECTORY sh"'
+if_elsewhere="If PowerDNS runs with --config-dir, run $with_options."
+
 check_database() {
+  remedy=$if_elsewhere
+  [ "$(id -u)" = 0 ] || remedy='Run this script as root on the name server.'
   quietly pdnsutil list-all-zones ||
-      refuse 'pdnsutil cannot read the database. Run this script as root on' \
-      'the name server.'
+      refuse "pdnsutil cannot read the database. $remedy"
   [ "$(value "$active" config-dir)" -ef "$(value "$stored" config-dir)" ] ||
-      refuse 'PowerDNS uses other files than pdnsutil. Run this script with' \
-      '"env PDNS_OPTIONS=--config-dir=DIRECTORY sh".'
+      refuse "PowerDNS uses other files than pdnsutil. Run $with_options."
   all_zones=$(pdnsutil list-all-zones 2>/dev/null)
 }
 
@@ -137,6 +140,8 @@ check_zone() {
   if ! quietly pdnsutil get-meta "$1"; then
     object "the zone $1 does not exist here. Unless it is only a parent" \
         'domain, create it with "pdnsutil create-zone".'
+    # Without a response from the server, its directory is unknown.
+    [ -n "$running" ] || object "$if_elsewhere"
   elif [ -n "$key" ]; then
     check_unsigned_clients "$1"
     check_notify "$1"
