@@ -134,23 +134,35 @@ has_only_comments(FILE *in)
 	return !ferror(in);
 }
 
+bool
+cmd_init_is_needed(const char *file)
+{
+	bool is_empty;
+	struct stat st;
+	FILE *in;
+
+	if (stat(file, &st) == -1)
+		return errno == ENOENT;
+	if (!S_ISREG(st.st_mode) || (in = fopen(file, "r")) == NULL)
+		return false;
+	setvbuf(in, NULL, _IONBF, 0); /* a buffer could retain secrets */
+	is_empty = has_only_comments(in);
+	fclose(in);
+	return is_empty;
+}
+
 static bool
 check_replaceable(const char *file)
 {
-	bool is_replaceable;
 	struct stat st;
-	FILE *in;
 
 	if (lstat(file, &st) == -1)
 		return errno == ENOENT || fail(file, strerror(errno));
 	if (!S_ISREG(st.st_mode))
 		return fail(file, "exists, and is not a regular file");
-	in = fopen(file, "r");
-	if (in == NULL)
+	if (access(file, R_OK) == -1)
 		return fail(file, strerror(errno));
-	is_replaceable = has_only_comments(in);
-	fclose(in);
-	return is_replaceable ||
+	return cmd_init_is_needed(file) ||
 	       fail(file, "already has settings; move it away");
 }
 

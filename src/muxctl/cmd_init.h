@@ -8,6 +8,9 @@
 
 #include "muxctl/setup_text.h"
 
+/* Returns whether a configuration file is missing or has only comments, as
+ * after an installation. Returns false if it cannot be read. */
+bool cmd_init_is_needed(const char *file);
 /*
  * Runs "ddns-muxctl init" (ddns-muxctl(8)). Writes the configuration to file,
  * and key files in its directory, and prints the next steps. Each of targets is

@@ -92,6 +92,12 @@ load_conf(const struct invocation *invocation)
 		    "cannot protect the keys");
 		return NULL;
 	}
+	if (cmd_init_is_needed(invocation->file)) {
+		(void)ctl_client_fail(invocation->file,
+		    "no configuration; run \"ddns-muxctl init\", or name "
+		    "another file with -f");
+		return NULL;
+	}
 	conf =
 	    conf_reader_load(invocation->file, &conf_diag_stderr_errors, false);
 	if (conf == NULL && is_json(invocation))
@@ -177,9 +183,9 @@ static int
 run_request(const struct invocation *invocation)
 {
 	unsigned given = invocation->options & (OPT_FILE | OPT_SOCKET);
-	bool may_have_moved = given == 0 &&
-			      access(invocation->socket, F_OK) == -1 &&
-			      access(invocation->file, R_OK) == 0;
+	bool may_have_moved =
+	    given == 0 && access(invocation->socket, F_OK) == -1 &&
+	    (access(invocation->file, R_OK) == 0 || errno == ENOENT);
 	struct conf *conf;
 	int status;
 

@@ -344,3 +344,16 @@ def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
         assert site.lease(name=name, address=lease) == "ADD_SUCCEEDED"
         assert holds(server, name, kind) == [lease]
         assert holds(server, "-x", lease) == [name]
+
+
+@pytest.mark.parametrize("installation", ["echo '# A comment' >", "rm "],
+                         ids=["package", "make-install"])
+def test_fresh_installation_leads_to_init(empty_site, installation):
+    kea = empty_site.kea
+    kea.run(installation + MUX_CONF)
+    for command, status in {"": 3, "reload": 3, "export kea": 3, "probe": 2,
+                            "lookup pc": 2, "leases": 2}.items():
+        done = kea.shell(f"ddns-muxctl {command}")
+        assert re.fullmatch('.*; run "ddns-muxctl init".*\n', done.stdout)
+        assert done.returncode == status
+    kea.run(INIT + "ns1=192.0.2.1 && ddns-muxctl export kea")
