@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/lookup_verdict.h"
 
+#include "lib/base/age.h"
 #include "lib/dns/text.h"
 #include "lib/request/acl.h"
 #include "muxctl/leases/lease.h"
@@ -196,6 +197,22 @@ find_failure(const struct host *host, const struct lookup_records *records)
 	return NULL;
 }
 
+/* Returns the latest undone edit since the host's last update, or NULL. */
+static const struct problem_entry *
+find_undone(const struct host *host)
+{
+	size_t i;
+
+	for (i = 0; i < host->problems.count; i++) {
+		const struct problem_entry *entry = &host->problems.entries[i];
+
+		if (entry->cause == STAT_EDIT_UNDONE &&
+		    entry->at_s >= lookup_verdict_subject(host)->changed_s)
+			return entry;
+	}
+	return NULL;
+}
+
 /* Returns a reverse name of a DHCP client that should point to it, but does
  * not, or NULL. */
 static const struct lookup_records *
@@ -271,7 +288,7 @@ describe_absent(const struct host *host, const struct conf *conf,
 	if (!targets_is_empty(subject->having) && !is_host_name(subject) &&
 	    subject->dhcid_type == PROBLEM_NO_DHCID)
 		return describe_owner(subject, text);
-	if (!has_key(conf, &subject->name)) {
+	if (!has_key(conf, &subject->name) && find_undone(host) == NULL) {
 		sbuf_add(text,
 		    " is not allowed for any key; check incoming_tsig");
 		return HOST_NO_KEY;
@@ -289,7 +306,7 @@ describe_absent(const struct host *host, const struct conf *conf,
 	else if (host->problems.has_overflowed)
 		sbuf_add(text, ", and the list of failed updates has "
 			       "overflowed; see Kea's log");
-	else
+	else if (find_undone(host) == NULL)
 		sbuf_addf(text,
 		    ", and ddns-mux knows of no failed update of it%s; see "
 		    "Kea's log",
@@ -318,11 +335,18 @@ lookup_verdict_judge(const struct host *host, const struct conf *conf,
     struct sbuf *text)
 {
 	const struct lookup_records *differing = find_differing(host);
+	const struct problem_entry *undone = find_undone(host);
 	enum lookup_verdict verdict;
-	char name[NAME_TEXT_MAX];
+	char name[NAME_TEXT_MAX], age[AGE_TEXT_MAX];
 
 	sbuf_add(text, name_text(&lookup_verdict_subject(host)->name, name));
 	verdict = describe_host(host, conf, text);
+	/* Edits have no time, so this one may have been repeated since. */
+	if (undone != NULL)
+		sbuf_addf(text,
+		    ". An edit by hand was undone %s ago; make edits only on "
+		    "the edit source",
+		    age_since(undone->at_s, age));
 	if (differing != NULL && !targets_is_empty(differing->pinned))
 		sbuf_addf(text,
 		    ". The records that %s had when it joined are in conflict; "

@@ -42,7 +42,7 @@ const struct lookup_records *lookup_verdict_subject(const struct host *host);
  * records of a host. */
 bool lookup_verdict_is_equal(const struct host *host);
 /* Returns why a host is or is not in DNS, and appends the explanation to text
- * as one sentence. */
+ * as one line. */
 enum lookup_verdict lookup_verdict_judge(const struct host *host,
     const struct conf *conf, struct sbuf *text);
 /* Returns a static text that says what identifies a client with this type of
