@@ -25,12 +25,14 @@ enum probe_trial_result {
 };
 
 /*
- * Runs a trial of the zone on one target, and blocks until it has ended. client
- * must belong to that target. The session is restarted for the transfer. After
- * TRIAL_FAILED, the cause has been appended to error.
+ * Runs a trial of the zone on one target, and blocks until it has ended.
+ * clients is indexed by target. The trial fails if one of the other targets in
+ * *responsive has the same database; those that do not respond are removed. The
+ * session is restarted for the transfer. After TRIAL_FAILED, the cause has been
+ * appended to error.
  */
-enum probe_trial_result probe_trial_run(struct probe_client *client,
-    struct session *session, size_t target, const struct name *zone,
-    struct sbuf *error);
+enum probe_trial_result probe_trial_run(struct probe_client *const *clients,
+    target_set *responsive, struct session *session, size_t target,
+    const struct name *zone, struct sbuf *error);
 
 #endif

@@ -231,7 +231,8 @@ explain_edit_right(const struct plan *plan)
 		return NULL;
 	if (plan->edits->right == RIGHT_TAKEN)
 		return "because another server claims to be the edit source; "
-		       "check sync_edits_from on each host, then reload";
+		       "look for a shared database or another sync_edits_from, "
+		       "then reload";
 	TARGETS_FOREACH (t, plan->read) {
 		if (plan->findings[t].conflicts > 0)
 			return "until all conflicts are resolved";

@@ -18,7 +18,7 @@ from guide import explained
 from relay import Link
 from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
                      random_key, with_dnsproxy, without_metadata)
-from sync_rig import InlineBind, marker
+from sync_rig import CLASSES, InlineBind, lookup, marker
 
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
@@ -275,6 +275,46 @@ def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
     assert all(without_metadata(s.axfr()) == before for s in servers)
     assert not re.search("conflict:|removed:|failed|warning: zone",
                          "\n".join(daemon.log.lines))
+
+
+@pytest.mark.parametrize("is_cached", [False, True])
+def test_probe_names_a_shared_database(stack, start, tmp_path, is_cached):
+    """A write through one PowerDNS does not clear the other's cache."""
+    keys = [random_key("mux.")]
+    one, two = (CLASSES["pdns"](tmp_path / name, keys, [FORWARD])
+                for name in ("one", "two"))
+    two.TEMPLATE = two.TEMPLATE.replace("{dir}/pdns.sqlite3", str(one.database))
+    targets = [stack.enter_context(s).as_target(s.dir.name) for s in (one, two)]
+    if is_cached:
+        lookup(two.port, "_ddns-mux", "TXT")
+        one.edit("add " + marker(0, 0).strip())
+    synced = {"control_socket": True, "sync_zones": [FORWARD]}
+    daemon = start(targets[:1], [CLIENT_KEY], control_socket=True)
+    daemon.rewrite(targets, [CLIENT_KEY], **synced)
+    for words, other in ([], "one"), (["two"], "one"), (["one"], "two"):
+        assert f"shares its database with {other}; " in daemon.ctl(
+            "probe", *words, status=1)
+    assert not stamps(one)
+    daemon.rewrite(targets[:1], [CLIENT_KEY], **synced)
+    daemon.ctl("probe")
+
+
+def test_purge_does_not_hide_a_shared_database(stack, start, tmp_path):
+    """A daemon can purge the test record before any check of the peer."""
+    server = stack.enter_context(
+        PowerDNS(tmp_path, [random_key("mux.")], [FORWARD]))
+    link = stack.enter_context(Link(server))
+    targets = [server.as_target("one"), server.as_target("two", port=link.port)]
+    daemon = start(targets[:1], [CLIENT_KEY], control_socket=True)
+    daemon.rewrite(targets, [CLIENT_KEY], control_socket=True,
+                   sync_zones=[FORWARD])
+
+    def purge(number):
+        for line in stamps(server) if link.updates == number else ():
+            server.edit("delete " + line.split()[0])
+    for number in range(1, 5):
+        link.updates, link.on_update = 0, partial(purge, number)
+        assert "shares its database" in daemon.ctl("probe", "one", status=1)
 
 
 def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
