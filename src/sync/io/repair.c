@@ -369,8 +369,9 @@ describe_refusal(struct repair *repair, const struct diff_record *rrset,
 	    type_text(rr.type, type),
 	    rcode == SESSION_TOO_LARGE ? "too large for a message"
 				       : rcode_text((unsigned)rcode),
-	    rcode == RCODE_SERVFAIL ? "see the server's log"
-				    : "check the server's update policy");
+	    rcode == RCODE_SERVFAIL
+		? "see the server's log"
+		: "check the server's log and update policy");
 }
 
 /* Returns whether a CNAME replaces other records, or is replaced. */

@@ -137,6 +137,18 @@ def test_marker_that_fails_every_guard_shows_in_status(rig):
     daemon.wait_problem(bind, "bookkeeping record")
 
 
+def test_new_bind_needs_a_setting_for_an_mx_to_an_alias(rig):
+    daemon, _ = rig.quick_start("pdns", records=(
+        "@ MX 10 mail\nmail CNAME www\nwww A 192.0.2.80\n"))
+    bind = rig.add("bind", records="")
+    daemon.reload()
+    daemon.wait_problem(bind, "MX refused")
+    daemon.wait_reason(bind, "the server's log")
+    assert "is a CNAME" in bind.log()
+    reconfigure(bind, "primary;", "primary; check-integrity no;")
+    rig.verify(daemon)
+
+
 def test_client_can_delete_a_record_that_one_target_refuses(rig):
     """BIND refuses an MX whose host has no address; PowerDNS accepts it."""
     daemon, _, strict = rig.start("pdns", "bind", require_confirmation="all")
