@@ -164,7 +164,8 @@ find_sources(struct export_job *job)
 	}
 	return data->naddrs > 0 ||
 	       fail(target->name, "cannot tell from which address this host "
-				  "reaches it; set \"source_address\"");
+				  "reaches it; check its address and the "
+				  "route, or set \"source_address\"");
 }
 
 /* The target or the client */

@@ -163,7 +163,7 @@ check_replaceable(const char *file)
 	if (access(file, R_OK) == -1)
 		return fail(file, strerror(errno));
 	return cmd_init_is_needed(file) ||
-	       fail(file, "already has settings; move it away");
+	       fail(file, "already has settings; edit it, or move it away");
 }
 
 /* New files */

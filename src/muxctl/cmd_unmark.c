@@ -63,7 +63,8 @@ send_update(struct session *session, size_t target)
 
 	if (session_is_rcode(rcode) && rcode != RCODE_NOERROR)
 		session_fail(session, target,
-		    "update failed (%s); check the server's update policy",
+		    "update failed (%s); check the server's log and update "
+		    "policy",
 		    rcode_text((unsigned)rcode));
 	return rcode == RCODE_NOERROR;
 }

@@ -131,7 +131,7 @@ probe_no_response_text(const struct probe_step *step)
 	case TSTAT_CONNECT_FAILED:
 		return "unreachable; check that the server is running";
 	case TSTAT_TIMEOUT:
-		return "timeout; check the network path to the server";
+		return "timeout; check the server and any firewall";
 	default:
 		return cause_text(step);
 	}
@@ -151,7 +151,8 @@ update_text(const struct probe_step *step, bool is_served,
 		return "zone not served as primary";
 	else if (has_rcode(step, RCODE_REFUSED) ||
 		 has_rcode(step, RCODE_NOTAUTH))
-		return "updates refused; check the server's update policy";
+		return "updates refused; check the server's log and update "
+		       "policy";
 	else if (has_rcode(step, RCODE_NOTIMP))
 		return "updates refused (NOTIMP)";
 	else if (has_rcode(step, RCODE_NOERROR))
@@ -177,7 +178,8 @@ unauthenticated_text(const struct probe_step *query,
 
 	if (error == TSIG_ERROR_BADKEY ||
 	    (is_bare_notauth(query) && is_bare_notauth(update)))
-		return "unknown key; install it on the server";
+		return "unknown key; install it on the server and, for Knot, "
+		       "in the zone's acl";
 	if (error == TSIG_ERROR_BADSIG || step->cause == TSTAT_WRONG_MAC)
 		return "wrong secret; compare it with the server's key";
 	if (step->cause != TSTAT_UNSIGNED)
@@ -241,8 +243,8 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 	if (probe_is_ok(result))
 		return "OK: updates are accepted";
 	if (probe_has_failed_write(result->steps))
-		return "cannot store updates; check the server's free disk "
-		       "space";
+		return "cannot store updates; check the server's log and free "
+		       "disk space";
 	if (has_invalid_stamp(result))
 		return "queries for bookkeeping records fail; run "
 		       "\"ddns-muxctl probe\"";

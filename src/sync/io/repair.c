@@ -23,7 +23,8 @@ fail_permission(struct session *session, size_t target, int rcode)
 {
 	if (rcode == RCODE_REFUSED || rcode == RCODE_NOTAUTH)
 		session_fail(session, target,
-		    "update refused (%s); check the server's update policy",
+		    "update refused (%s); check the server's log and update "
+		    "policy",
 		    rcode_text((unsigned)rcode));
 	else if (is_error_response(rcode))
 		session_fail(session, target,

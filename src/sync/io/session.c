@@ -261,8 +261,8 @@ poll_targets(struct session *session, target_set targets, unsigned max_idle,
 			handle_ready(session, t);
 		else if (now_us - conn->active_us >= idle_us)
 			session_fail(session, t,
-			    "timeout over TCP; check the network path to the "
-			    "server");
+			    "timeout over TCP; check the server and any "
+			    "firewall");
 	}
 }
 
@@ -352,7 +352,8 @@ session_query_soa(struct session *session, size_t target, struct rr *soa,
 		    "our key is rejected (NOTAUTH); see the server's log");
 	else
 		session_fail(session, target,
-		    "no SOA record (%s); check that the zone exists there",
+		    "no SOA record (%s); check that the zone exists there and "
+		    "allows our queries",
 		    rcode_text((unsigned)rcode));
 	return false;
 }

@@ -11,7 +11,8 @@ static const char *
 bind_error_advice(int error)
 {
 	if (error == EADDRINUSE)
-		return "; check for another daemon";
+		return "; check for another daemon, or restart to change to or "
+		       "from a wildcard address";
 	/* Privileges are dropped once the initial listeners are bound. */
 	return error == EACCES ? "; a privileged port requires starting as root"
 			       : "";

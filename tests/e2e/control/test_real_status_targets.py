@@ -141,7 +141,7 @@ def test_servers_that_cannot_write_are_critical(rig, kind, workers):
         for server in servers:
             server.set_disk_full(True)
         assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
-        eventually(lambda: "free disk space" in " ".join(
+        eventually(lambda: "log and free disk space" in " ".join(
             daemon.ctl("status", status=None).split()), True)
         check(daemon, "down")
         daemon.reload()

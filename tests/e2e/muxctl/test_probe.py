@@ -74,7 +74,7 @@ def test_probe_covers_every_target_and_zone(start, targets):
     daemon.stop()
     before = len(dead.received)
     good = "OK: updates are accepted"
-    bad = "timeout; check the network path to the server"
+    bad = "timeout; check the server and any firewall"
     assert daemon.ctl("probe", status=1).splitlines() == [
         f"one a.example.: {good}", f"one b.example.: {good}",
         f"two b.example.: {good}",

@@ -99,7 +99,7 @@ def test_init_writes_another_file_for_a_user(kea):
     ("echo 'a:b\"c:d' >key", "--key-file key a=b", "invalid key name"),
     ("echo hmac-sha256:a:YQ== >key", "--key-file key a=b", "too short"),
     ("", "-f /none/c a=192.0.2.1", "its directory is missing"),
-    (f"echo '/**/ a = 1;' >{MUX_CONF}", "a=b", "already has settings"),
+    (f"echo '/**/ a = 1;' >{MUX_CONF}", "a=b", "has settings; edit it"),
     (f"ln -sf /dev/null {MUX_CONF}", "a=b", "not a regular file"),
     ("echo 1 >/etc/ddns-mux/ddns-mux-a.key", "a=b", "already exists")])
 def test_init_writes_nothing_after_an_error(kea, before, words, error):

@@ -43,7 +43,7 @@ DIAGNOSES = {
     "zone": (NOT_SERVED,) * 3,
     "no-zone-below": (NOT_SERVED,) * 3,
     # Knot treats a key that is in none of the zone's ACLs as unknown.
-    "policy": (REFUSED, KEY, REFUSED),
+    "policy": (REFUSED, KEY + ".*zone's acl", REFUSED),
 }
 
 
@@ -144,6 +144,16 @@ def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
     with server.stopped():
         setattr(server, part, getattr(server, part).replace(old, new))
     assert expected in explained(daemon.ctl("probe", status=1))
+
+
+def test_advice_finds_a_frozen_zone(rig):
+    daemon, bind = rig.quick_start("rndc-bind")
+    bind.rndc("freeze", FORWARD)
+    assert "the server's log" in daemon.ctl("probe", status=1)
+    assert "zone is frozen" in bind.log()
+    bind.rndc("thaw", FORWARD)
+    wait_for(lambda: REFUSED not in daemon.ctl("probe", status=None),
+             "the zone is still frozen", 60)
 
 
 def test_probe_accepts_inline_signing(stack, start, tmp_path):

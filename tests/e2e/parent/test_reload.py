@@ -283,6 +283,17 @@ def test_address_in_use_is_rejected(start, targets):
         f"cannot listen on udp {host}:{port}: Address already in use")
 
 
+def test_change_to_a_wildcard_address_suggests_a_restart(start, targets):
+    one, = targets("one")
+    port = free_port()
+    daemon = start([one], listen_udp=f"127.0.0.1:{port}")
+    wildcard = {"listen_udp": f"0.0.0.0:{port}"}
+    reload_fails(daemon, mux.config_text([one], **wildcard),
+                 "restart to change to or from a wildcard")
+    daemon.stop()
+    start([one], **wildcard)
+
+
 def test_failed_reload_suggests_a_remedy(start, targets):
     one, = targets("one")
     daemon, other = start([one], control_socket=True), start([one])

@@ -48,7 +48,7 @@ def test_unsigned_query_is_limited_to_the_zones_of_its_source(launch, start):
         ACME_KEY.config(zones=[FOREIGN]),
         KEA_KEY.config(zones=[FORWARD], sources=[KEA_HOST])])
     assert unsigned_rcode(daemon, ACME_HOST, FORWARD, "SOA") == "REFUSED"
-    daemon.wait_log("REFUSED .unsigned query not allowed")
+    daemon.wait_log("REFUSED .unsigned query not allowed.*zones.*sources")
     for source, zone in (ACME_HOST, FOREIGN), (KEA_HOST, FORWARD):
         for rtype in "SOA", "NS":
             assert unsigned_rcode(daemon, source, zone, rtype) == "NOERROR"
