@@ -302,11 +302,27 @@ def test_probe_names_a_shared_database(stack, start, tmp_path, is_cached):
     daemon = start(targets[:1], [CLIENT_KEY], control_socket=True)
     daemon.rewrite(targets, [CLIENT_KEY], **synced)
     for words, other in ([], "one"), (["two"], "one"), (["one"], "two"):
-        assert f"shares its database with {other}; " in daemon.ctl(
+        assert f"shares its database with {other}, " in daemon.ctl(
             "probe", *words, status=1)
     assert not stamps(one)
     daemon.rewrite(targets[:1], [CLIENT_KEY], **synced)
     daemon.ctl("probe")
+
+
+def test_probe_names_a_secondary_that_forwards_updates(stack, start, tmp_path):
+    """It forwards the test for a shared database, too."""
+    keys = [random_key("mux.")]
+    one, two = (KINDS["bind"](tmp_path / name, keys, [FORWARD])
+                for name in ("one", "two"))
+    targets = [stack.enter_context(one).as_target("one")]
+    two.ZONE = two.ZONE.replace("update", "update-forwarding").replace(
+        "primary;", "secondary; masterfile-format text; "
+        "primaries {{ %s port %d; }};" % (HOST, one.port))
+    targets.append(stack.enter_context(two).as_target("two"))
+    daemon = start(targets[:1], [CLIENT_KEY], control_socket=True)
+    daemon.rewrite(targets, [CLIENT_KEY], control_socket=True,
+                   sync_zones=[FORWARD])
+    assert "two, or is its primary" in daemon.ctl("probe", "one", status=1)
 
 
 def test_purge_does_not_hide_a_shared_database(stack, start, tmp_path):
