@@ -334,19 +334,25 @@ enum lookup_verdict
 lookup_verdict_judge(const struct host *host, const struct conf *conf,
     struct sbuf *text)
 {
+	const struct lookup_records *subject = lookup_verdict_subject(host);
 	const struct lookup_records *differing = find_differing(host);
 	const struct problem_entry *undone = find_undone(host);
 	enum lookup_verdict verdict;
 	char name[NAME_TEXT_MAX], age[AGE_TEXT_MAX];
 
-	sbuf_add(text, name_text(&lookup_verdict_subject(host)->name, name));
+	sbuf_add(text, name_text(&subject->name, name));
 	verdict = describe_host(host, conf, text);
-	/* Edits have no time, so this one may have been repeated since. */
+	/* Only the daemon knows that an edit was undone, and it can forget
+	 * that. A stamp does not say where the edit was made. */
 	if (undone != NULL)
 		sbuf_addf(text,
-		    ". An edit by hand was undone %s ago; make edits only on "
-		    "the edit source",
+		    ". An edit by hand was undone %s ago, because it was not "
+		    "made on the edit source",
 		    age_since(undone->at_s, age));
+	else if (verdict == HOST_UNKNOWN && subject->is_edited)
+		sbuf_add(text,
+		    ". Its last change was an edit by hand, which was undone "
+		    "unless it was made on the edit source");
 	if (differing != NULL && !targets_is_empty(differing->pinned))
 		sbuf_addf(text,
 		    ". The records that %s had when it joined are in conflict; "
