@@ -32,7 +32,7 @@ SERVER_KEYS = "ddns-mux-pdns-1", "ddns-mux-pdns-2"
 
 def test_readme_shows_the_output_of_leases():
     """The test of CLIENTS 1.4 compares that output with the real one."""
-    assert guide.figure("README 5", "stale") in guide.figure("CLIENTS 1.4",
+    assert guide.figure("README 6", "stale") in guide.figure("CLIENTS 1.4",
                                                              "stale")
 
 
