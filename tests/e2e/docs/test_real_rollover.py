@@ -64,6 +64,17 @@ def ksk_of(keys):
     return key
 
 
+def check_ds_records(site, keys):
+    """The command of step 3 prints one DS record for each of the keys."""
+    command, = re.findall("`(dig .*dnssec-dsfromkey.*)`",
+                          guide.path("MAINTENANCE").read_text())
+    printed = {dns.rdata.from_text("IN", "DS", line.partition(" DS ")[2])
+               for line in site.kea.run(command).splitlines()}
+    dnskeys = [dns.rdata.from_text("IN", "DNSKEY", key) for key in keys]
+    assert printed == {dns.dnssec.make_ds("example.org.", dnskey, "SHA256")
+                       for dnskey in dnskeys}
+
+
 class Rollover:
     """Keeps what a resolver may have cached: `copies` of the zone, and the
     `trusted` keys, for which the parent has had a DS record."""
@@ -158,6 +169,7 @@ def test_zone_validates_throughout_a_rollover(site_clock, empty_site, kind):
 
     rollover.wait(3 * HOUR_S, 21 * HOUR_S)
     rollover.trusted.add(ksk_of(new_keys))
+    check_ds_records(site, rollover.trusted)
     rollover.check()
     rollover.wait(DAY_S)
     rollover.trusted -= old_keys
