@@ -124,7 +124,9 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
     """Nor does the key that has filled the log keep another from updating."""
     one, = targets("one")
     greedy = wire.Key("greedy.", bytes(32))
-    daemon = start([one], [wire.GOLDEN_KEY, greedy.config(max_records=65535)],
+    # An update that timed out would have its lines, but might not be received.
+    daemon = start([one.config(timeout_ms=ENDLESS_MS)],
+                   [wire.GOLDEN_KEY, greedy.config(max_records=65535)],
                    options=(), audit_log=True, control_socket=True,
                    workers=workers)
     old_workers = daemon.workers()
