@@ -117,11 +117,12 @@ def start_with_clock(rig, start_servers, clock, records=STATIC):
 def pass_days_until_stamps_are_purged(rig, daemon, clock):
     def remaining_stamps():
         daemon.wait()  # a pass purges for a limited time
-        return sum(len(stamps(server)) for server in rig.servers)
+        return {(server.name, stamp) for server in rig.servers
+                for stamp in stamps(server)}
     for _ in range(4):
         clock.wall_s += DAY_S + HOUR_S
         daemon.wait()
-    eventually(remaining_stamps, 0)
+    eventually(remaining_stamps, set())
 
 
 def wait_repaired(rig, server):
