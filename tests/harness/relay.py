@@ -370,8 +370,8 @@ class Link(Relay):
         self.transfer_gate = threading.Event()  # clear it to hold them back
         self.transfer_gate.set()
         # Called before such a request is relayed. They may block.
-        self.on_update = lambda: None
-        self.on_write = lambda: None  # an update that is not just a test
+        self.on_update = None
+        self.on_write = None  # an update that is not just a test
         self.on_transfer = lambda zone: None
         self.thread = threading.Thread(target=self.loop.run_forever,
                                        daemon=True)
@@ -436,7 +436,12 @@ class Link(Relay):
         return None
 
     def _in_thread(self, *hooks):
-        """Returns a future that is done when the hooks have returned."""
+        """Returns a future that is done when the hooks have returned. Hooks
+        that are None are skipped. Without any, returns None: on a busy host, a
+        thread for each update would limit the rate of updates."""
+        hooks = [hook for hook in hooks if hook is not None]
+        if not hooks:
+            return None
         done = self.loop.create_future()
 
         def run():

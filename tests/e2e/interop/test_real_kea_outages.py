@@ -37,14 +37,6 @@ SEPARATE = [FORWARD, REVERSE], [BRANCH]  # the zones of two servers
 Loss = collections.namedtuple("Loss", "broken delay_s")
 
 
-class LinkWithoutHooks(Link):
-    """Link starts a thread for the hooks of each update. On a busy host, it
-    then relays too few updates for Kea to recover from an outage in time."""
-
-    def hold(self, request):
-        return None
-
-
 class Site:
     """Kea, ddns-mux with the default timeouts, and name servers."""
 
@@ -63,8 +55,7 @@ class Site:
 
     def add_links(self):
         """Only where needed, because the links of all cases share one CPU."""
-        self.links = [self.stack.enter_context(LinkWithoutHooks(server))
-                      for server in self.servers]
+        self.links = [self.stack.enter_context(Link(s)) for s in self.servers]
 
     def targets(self):
         return [server.as_target(server.dir.name, port=link.port,

@@ -109,7 +109,7 @@ def test_failed_guards_do_not_enlarge_the_batches_of_a_purge(rig):
     def purge():
         """Runs between two batches, which a locked database would fail."""
         first.sql("DELETE FROM records WHERE name LIKE '%._ddns-mux.%'")
-        link.on_update = lambda: None
+        link.on_update = None
     link.on_update, before = purge, link.updates
     eventually(lambda: link.updates > before + 50, True)
 

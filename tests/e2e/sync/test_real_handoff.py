@@ -123,7 +123,7 @@ def test_pass_takes_over_a_backlog_of_hints(rig):
         link.on_transfer = count_hints
     eventually(lambda: len(hints) > 1, True)
     assert hints[1] <= 8  # the batch in flight
-    link.on_update = lambda: None
+    link.on_update = None
     rig.verify(daemon)
 
 

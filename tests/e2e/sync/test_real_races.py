@@ -51,7 +51,7 @@ def refill_without_marker(daemon, current, wiped):
         empty = data(wiped)
         daemon.links[wiped].on_update = hold_next_pass
     eventually(lambda: data(wiped), data(current))
-    daemon.links[wiped].on_update = lambda: None
+    daemon.links[wiped].on_update = None
 
 
 def test_update_waits_for_a_slow_target_during_a_refill(rig):
@@ -107,7 +107,7 @@ def test_update_in_flight_does_not_withdraw_in_sync(rig):
     link, is_repaired = daemon.links[slow], threading.Event()
 
     def hold_once():
-        link.on_update = lambda: None
+        link.on_update = None
         is_repaired.wait(TIMEOUT_S)
     link.on_update = hold_once
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
@@ -174,7 +174,7 @@ def test_late_read_waits_for_the_target_whose_guard_has_failed(rig):
     link = daemon.links[holder]
 
     def fail_the_guard_late():
-        link.on_update = lambda: None
+        link.on_update = None
         time.sleep(deadline_s)
         holder.edit(f"add {new}")
         link.delay_s = 0.2
@@ -190,7 +190,7 @@ def test_late_read_waits_for_the_target_whose_guard_has_failed(rig):
 def before_write(link, action):
     """Runs an action once, before the link relays an UPDATE with changes."""
     def once():
-        link.on_write = lambda: None
+        link.on_write = None
         action()
     link.on_write = once
 

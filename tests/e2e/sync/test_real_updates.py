@@ -64,7 +64,7 @@ def test_guard_that_fails_on_one_server_is_no_warning(rig):
     link = daemon.links[other]
 
     def overtake():
-        link.on_update = lambda: None
+        link.on_update = None
         other.edit("add " + stamp("laptop", 60).strip())
     link.on_update = overtake
     daemon.update("add laptop 60 A 192.0.2.100")
