@@ -178,21 +178,25 @@ class Slow:
     WARM_UP = 65  # responses
 
     def __init__(self, seconds):
-        self.seconds, self.free_at, self.now, self.most = seconds, 0, 0, 0
-        self.responses = 0
+        self.seconds, self.queue = seconds, collections.deque()
+        self.responses = self.responded_at = self.most = 0
 
     def __call__(self, r):
-        self.now += 1
+        self.queue.append(r)
         if self.responses >= self.WARM_UP:
-            self.most = max(self.most, self.now)
-        now = time.monotonic()
-        self.free_at = max(self.free_at, now) + self.seconds
-        after(self.free_at - now, self.finish)(r)
+            self.most = max(self.most, len(self.queue))
+        if len(self.queue) == 1:
+            after(self.seconds, self.finish)(r)
 
     def finish(self, r):
-        self.now -= 1
+        """The next request begins only now. With a fixed schedule, a stall of
+        the host would end in a burst of responses, as from a fast server."""
+        self.queue.popleft()
         self.responses += 1
+        self.responded_at = time.monotonic()
         r.reply()
+        if self.queue:
+            after(self.seconds, self.finish)(self.queue[0])
 
 
 @pytest.mark.parametrize("inflight", [120, 40])
@@ -214,7 +218,7 @@ def test_slow_target_gets_a_smaller_window(start, targets, inflight):
 
         # The window stays small for 2 s after it was last full. That was at
         # most 30 responses, or 0.6 s, before the target became idle.
-        idle_at = slow.free_at
+        idle_at = slow.responded_at
         burst = [update(f"next{i}", ident=i) for i in range(40)]
         client.send_all(burst)
         check_all(client, burst)
