@@ -421,6 +421,10 @@ class Daemon(mux.Mux):
             return any(link.transfers > limit
                        for link, limit in zip(links, limits))
         eventually(has_ended, True)
+        # Those requests make a slow transfer yield to other zones. Wait for its
+        # retry; the status shows it only if the zone has no earlier result.
+        eventually(lambda: "its transfer is slow" in self.ctl(
+            "status", "--json", status=None, is_settled=False), False)
 
     def status(self, server):
         report = json.loads(self.ctl("status", "--json", status=None))

@@ -46,7 +46,7 @@ def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
                         for n in range(300)))
     daemon.reload()
     daemon.run_pass()
-    daemon.wait_reason(source, NO_RIGHT)  # a slow transfer is repeated first
+    assert NO_RIGHT in daemon.status(source)["reason"]
     assert data(healthy) == data(rig.control)
     daemon.sync_from(healthy)
     assert_edits_are_replicated(rig, daemon, source)

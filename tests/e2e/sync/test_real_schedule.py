@@ -13,6 +13,7 @@ from sync_cases import wait_repaired
 from sync_rig import CHILD, KINDS, POLL_S, claim, eventually, serial
 
 ZONES = [FORWARD, CHILD, REVERSE4]
+SLOW_TRANSFER_S = 3  # a transfer is overdue after one second
 
 
 # Only changed zones are transferred
@@ -87,6 +88,22 @@ def test_stalled_transfers_do_not_delay_other_zones(rig):
     daemon.wait_log(f"target {second.name}: its transfer is slow")
     never.set()
     rig.verify(daemon)
+
+
+def test_slow_zone_is_compared_when_the_requests_end(rig):
+    """Each request of run_pass() makes the slow zone yield to the others."""
+    daemon, first, second = rig.start("pdns", "bind", sync_zones=ZONES)
+
+    def delay(zone):
+        if zone == FORWARD:
+            time.sleep(SLOW_TRANSFER_S)
+    for link in daemon.links.values():
+        link.on_transfer = delay
+    first.edit("add printer 60 A 192.0.2.9")
+    daemon.reload()
+    daemon.run_pass()
+    assert daemon.status(second)["state"] == "conflict"
+    daemon.wait_log("its transfer is slow")
 
 
 def test_wait_does_not_take_an_abandoned_transfer_for_a_conflict(rig):
