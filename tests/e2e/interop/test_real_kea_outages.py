@@ -357,12 +357,14 @@ def wrong_key(site):
     start = site.daemon.mark()
     good = site.stack.enter_context(
         ExportedKeaD2(site.directory / "good", KEA_KEY, site.daemon))
-    for n in range(10):
-        for _ in range(RATE):
+    for _ in range(4):
+        # Exceed the limit with each burst, since a busy host spaces them out.
+        for _ in range(BURST):
             site.send_lease()
+        for n in range(3):
+            done = good.add("good", f"good.{FORWARD}", f"10.1.0.{n}")
+            assert done.result == "ADD_SUCCEEDED"
         site.send_leases(1)
-        done = good.add("good", f"good.{FORWARD}", f"10.1.0.{n}")
-        assert done.result == "ADD_SUCCEEDED"
     site.drain()
     answered = site.kea.log().count("RESP_CORRUPT")
     lines = [line for line in site.daemon.log.lines[start:]
