@@ -9,7 +9,7 @@ import pytest
 
 import mux
 from guide import explained
-from servers import random_key, with_dnsproxy
+from servers import FORWARD, random_key, with_dnsproxy
 from status_util import TARGET_TIMEOUT_S, ZONES, check, report, wait_down
 from sync_rig import (KINDS, QUICK_START, Daemon, claim, data, eventually,
                       reconfigure, renew, serial, stamps)
@@ -69,6 +69,29 @@ def test_wrong_target_secret_has_one_cause(rig, stack, kind):
     cause = "our key is rejected" if kind == "pdns" else "wrong secret"
     assert len(reasons) == 1 and cause in reasons[0]
     assert not daemon.log.find("no SOA record")
+
+
+def deny_queries(server):
+    reconfigure(server, "allow-query {{", "allow-query {{ !key mux;")
+
+
+def remove_zone(server):
+    with server.stopped():
+        server.zones = [zone for zone in server.zones if zone != FORWARD]
+
+
+@pytest.mark.parametrize("fault, advice", [
+    (deny_queries, "allows our queries"), (remove_zone, "the zone exists")],
+    ids=["queries-denied", "zone-missing"])
+def test_advice_for_a_missing_soa_record_fits_its_cause(rig, fault, advice):
+    daemon, healthy, server = rig.quick_start("bind", "bind")
+    fault(server)
+    daemon.wait_problem(server, "no SOA record")
+    daemon.wait_reason(server, advice)
+    daemon.update(*claim("laptop", "one"))
+    server.zones = healthy.zones
+    reconfigure(server)
+    rig.verify(daemon)
 
 
 def test_wrong_secret_over_udp_is_not_an_outage(rig, stack):
