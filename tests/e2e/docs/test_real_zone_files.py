@@ -8,16 +8,21 @@ import signal
 
 import pytest
 
-from adopting_steps import (BindSigning, InlineBindSigning, PowerDnsSigning,
-                            owners)
+from adopting_steps import (BindSigning, InlineBindSigning, KnotSigning,
+                            PowerDnsSigning, owners)
 from guide_site import EMPTY_ZONE, compare, follows, holds
 from lived_in import NS1, NS2, PRIMARY, STATIC, records
 from sync_rig import eventually
 
 BIND_FILE = "/var/lib/bind/example.org.zone"
+KNOT_FILE = "/var/lib/knot/example.org.zone"
 LOAD = {"pdns": "pdnsutil load-zone example.org new && pdns_control purge",
         "bind": f"rndc freeze example.org && cp new {BIND_FILE} && "
-                "rndc thaw example.org"}
+                "rndc thaw example.org",
+        "knot": "knotc -b zone-freeze example.org && "
+                f"knotc -b zone-flush example.org && cp new {KNOT_FILE} && "
+                "knotc -b zone-reload example.org && "
+                "knotc -b zone-thaw example.org"}
 LABELS = ("laptop", "added", "changed", "removed")
 OLD, NEW = "198.51.100.1", "198.51.100.2"
 SERIAL_STEP = 1000  # more than the updates during a test
@@ -58,7 +63,7 @@ def at_once(site):
         os.killpg(group, signal.SIGCONT)
 
 
-@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning])
+@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning, KnotSigning])
 @follows()
 def test_zone_file_is_deployed_in_turn_and_at_once(empty_site, kind):
     site, content = empty_site, {"added": NEW, "changed": NEW}
