@@ -105,6 +105,38 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair, repair):
     assert addresses(first) == addresses(second) == [7]
 
 
+def assert_failure(daemon, label, reason):
+    request = update(label)
+    with daemon.tcp_client() as client:
+        check(client.exchange(request), request, SIGNED(SERVFAIL))
+    daemon.wait_log(f"{name(label)}.*{reason}")
+
+
+def test_zone_that_is_not_loaded_is_given_as_the_cause(synced, pair):
+    daemon = synced(pair, require_confirmation="all")
+    pair[1].default = fake.rcode(SERVFAIL)
+    assert_failure(daemon, "new",
+                   r" mem-2: update failed \(the zone is not loaded")
+
+
+def test_outdated_copy_is_given_as_the_cause(synced, pair):
+    """The second server has loaded the zone. It lacks one name, and later all
+    records."""
+    daemon = synced(pair)
+    pair[1].stop()
+    apply(daemon, address(name("missed")))
+    pair[0].default = fake.rcode(SERVFAIL)
+    daemon.ctl("reload")  # which discards the hint
+    daemon.wait_log(DOWN.format("mem-2"))
+    pair[1].start()
+    daemon.wait_log(UP.format("mem-2"))
+    assert_failure(daemon, "missed", "latest change of this name")
+    pair[0].stop()
+    daemon.wait_log(DOWN.format("mem-1"))
+    pair[1].wipe()
+    assert_failure(daemon, "new", "latest change of this name")
+
+
 def test_outage_is_logged_at_its_start_and_end(synced, pair):
     """At the default level, an outage causes no log line per update."""
     daemon = synced(pair, options=(), workers=2)
