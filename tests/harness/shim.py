@@ -73,7 +73,9 @@ def controlled(library):
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-shim.") as file:
         file.truncate(ctypes.sizeof(Control))
         control = Control.from_buffer(mmap.mmap(file.fileno(), 0))
+        # By default, AddressSanitizer insists on being the first library.
+        asan = "verify_asan_link_order=0:" + os.environ.get("ASAN_OPTIONS", "")
         control.popen = dict(env={
-            **os.environ, "LD_PRELOAD": str(library),
+            **os.environ, "LD_PRELOAD": str(library), "ASAN_OPTIONS": asan,
             "SHIM_CONTROL": file.name})
         yield control
