@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
-"""With the domains that "export kea" prints, Kea retries during an outage, and
-no fault of one zone costs more hosts than without ddns-mux. The cases mostly
-wait, so they run at the same time. "pytest -s" shows the figures of
+"""With the domains that "export kea" prints, no fault of up to 50 seconds loses
+a lease, and a zone that stays broken starves no other. The cases mostly wait,
+so they run at the same time. "pytest -s" shows the figures of
 doc/design/BENCHMARKS.md 9."""
 import collections
 import concurrent.futures
@@ -28,11 +28,18 @@ MARGIN_S = 5  # of leases before and after an outage
 DRAIN_S = 120  # limit for Kea to finish after the last lease
 ATTEMPTS, TRANSACTIONS = 15, 32  # of Kea: for each update, and at a time
 PROMPT_S = 10  # a lease that has not waited for others, on a busy host
-CONFINED_S = 30  # one that has waited until a broken zone got SERVFAIL
+SILENCE_S = 55  # until a broken zone gets SERVFAIL
+CONFINED_S = SILENCE_S + 25  # a lease that has waited for that, on a busy host
 KEA_TIMEOUT_MS = 4000  # as exported
 SYNCED = {"require_confirmation": "available", "sync_zones": ZONES}
 PLAIN = {"require_confirmation": "all"}
-SEPARATE = [FORWARD, REVERSE], [BRANCH]  # the zones of two servers
+WORKERS = {"workers": 3}  # BRANCH then has a worker of its own
+# The zones of each server.
+ONE, BOTH = [ZONES], [ZONES, ZONES]
+SEPARATE = [FORWARD, REVERSE], [BRANCH]
+README = [FORWARD, REVERSE], [FORWARD, REVERSE]
+BY_DIRECTION = [REVERSE], [FORWARD]
+README_SYNCED = SYNCED | {"sync_zones": README[0], "sync_edits_from": "a"}
 
 Loss = collections.namedtuple("Loss", "broken delay_s")
 
@@ -42,13 +49,15 @@ class Site:
 
     def __init__(self, stack, directory):
         self.stack, self.directory = stack, directory
-        self.servers, self.links = [], []
+        self.servers, self.links, self.zones = [], [], []
         self.daemon = self.kea = None
         self.sent, self.delays = {}, {}  # times by lease
         self.pending, self.log_offset = {}, 0  # leases by DHCID
 
-    def add_servers(self, kind=PowerDNS, zones=(ZONES, ZONES)):
+    def add_servers(self, kind=PowerDNS, zones=BOTH):
         """zones are those of each server."""
+        self.zones = [zone for zone in ZONES
+                      if any(zone in served for served in zones)]
         self.servers = [
             self.stack.enter_context(kind(self.directory / name, [KEY], served))
             for name, served in zip("ab", zones)]
@@ -86,9 +95,10 @@ class Site:
                 self.delays[one] = time.monotonic() - self.sent[one]
 
     def send_lease(self, zone=None):
-        """By default, the leases alternate between the two forward zones."""
+        """By default, the leases alternate between the forward zones."""
         n = len(self.sent)
-        zone = zone or ZONES[n % 2]
+        forward = [name for name in self.zones if name != REVERSE]
+        zone = zone or forward[n % len(forward)]
         one = f"c{n}", f"h{n}.{zone}", f"10.0.{n // 256}.{n % 256}"
         self.sent[one], self.pending[dhcid(*one[:2])] = time.monotonic(), one
         self.kea.send(name_change("add", *one))
@@ -115,7 +125,7 @@ class Site:
     def count_wrong(self):
         """Returns the number of hosts that lack a record on some server."""
         self.daemon.ctl("wait")
-        return len(self.find_wrong(ZONES))
+        return len(self.find_wrong(self.zones))
 
     def find_wrong(self, zones):
         """Returns the leases whose records are not in these zones on all of
@@ -172,11 +182,63 @@ def servers_drop(site):
 
 
 @contextlib.contextmanager
-def databases_locked(site):
+def locked(servers):
     with contextlib.ExitStack() as stack:
-        for server in site.servers:
+        for server in servers:
             stack.enter_context(contextlib.closing(sqlite3.connect(
                 server.database, timeout=DRAIN_S))).execute("BEGIN IMMEDIATE")
+        yield
+
+
+def databases_locked(site):
+    return locked(site.servers)
+
+
+def database_locked(site):
+    return locked(site.servers[1:])
+
+
+def server_reboots(site):
+    return site.servers[1].stopped()
+
+
+@contextlib.contextmanager
+def not_loaded(site, zone):
+    """The first server is a BIND, whose file of this zone has a mistake."""
+    def reconfigure(zones):
+        bind.zones = zones
+        bind.configure()
+        bind.rndc("reconfig")
+    bind = site.servers[0]
+    zones, file = bind.zones, bind.dir / f"{zone}zone"
+    site.drain()  # BIND refuses updates between the two configurations
+    bind.rndc("sync", "-clean", zone)  # so that BIND has nothing to write
+    reconfigure([other for other in zones if other != zone])
+    records = file.read_text()
+    file.write_text("mistake")
+    reconfigure(zones)
+    wait_for(lambda: "not loaded due to errors" in bind.log(), "it is loaded")
+    yield
+    file.write_text(records)
+    bind.rndc("reload")
+
+
+def forward_not_loaded(site):
+    return not_loaded(site, FORWARD)
+
+
+@contextlib.contextmanager
+def reverse_not_loaded_during_reboot(site):
+    with not_loaded(site, REVERSE), server_reboots(site):
+        yield
+
+
+@contextlib.contextmanager
+def forward_returns_after_daemon(site):
+    """Both are down for 20 seconds before the block begins."""
+    with forward_not_loaded(site):
+        with daemon_down(site):
+            site.send_leases(20)
         yield
 
 
@@ -184,19 +246,7 @@ def databases_locked(site):
 
 
 def zone_not_loaded(site):
-    """BIND keeps running. If the daemon noticed a restart of its only server,
-    it would rightly allow the zone 55 seconds to return."""
-    def reconfigure(zones):
-        bind.zones = zones
-        bind.configure()
-        bind.rndc("reconfig")
-    bind = site.servers[0]
-    zones = bind.zones
-    bind.rndc("sync", "-clean", BRANCH)  # so that BIND has nothing to write
-    reconfigure([zone for zone in zones if zone != BRANCH])
-    (bind.dir / f"{BRANCH}zone").write_text("mistake")
-    reconfigure(zones)
-    wait_for(lambda: "not loaded due to errors" in bind.log(), "it is loaded")
+    site.stack.enter_context(not_loaded(site, BRANCH))
 
 
 def zone_on_no_server(site):
@@ -247,29 +297,24 @@ def disk_full(site):
 # Cases. Each returns its figures.
 
 
-def outage(site, fault, seconds, allowed=(0,), change=list, **settings):
-    site.add_servers()
+def outage(site, fault, seconds, kind=PowerDNS, zones=BOTH, settings=SYNCED,
+           allowed=(0,), change=list):
+    site.add_servers(kind, zones)
     if fault in (servers_refuse, servers_drop):
         site.add_links()
     site.start_daemon(**settings)
     site.start_kea(change=change)
     site.run(fault, seconds)
     wrong = site.count_wrong()
-    assert wrong in allowed
-    return f"{wrong} of {len(site.sent)} hosts are wrong"
-
-
-def outage_without_sync(site, fault):
-    return outage(site, fault, 30, **PLAIN)
-
-
-def outage_with_some_sync(site, fault):
-    return outage(site, fault, 30, **PLAIN, sync_zones=[FORWARD, BRANCH])
+    figures = f"{wrong} of {len(site.sent)} hosts are wrong"
+    assert wrong in allowed, figures
+    return figures
 
 
 def one_entry(site, fault):
     """The control: two rounds of Kea's transactions are lost."""
-    return outage(site, fault, 30, range(50, 200), lambda entries: entries[:1])
+    return outage(site, fault, 30, allowed=range(50, 200),
+                  change=lambda entries: entries[:1])
 
 
 def two_daemons(site):
@@ -409,15 +454,21 @@ def failing_name(site, seconds):
 
 
 FAULTS = daemon_down, servers_refuse, servers_drop
-SHORT = [*((outage, fault, 30) for fault in FAULTS),
-         (one_entry, daemon_down), (two_daemons,), (staggered_return, 15),
-         (wrong_key,), (refused_name,), (failing_name, 20),
-         (outage_without_sync, databases_locked),
-         (outage_with_some_sync, databases_locked)]
-ONE, BOTH = [ZONES], [ZONES, ZONES]
-WORKERS = {"workers": 3}  # BRANCH then has a worker of its own
+ONE_ROUND, TWO_ROUNDS = range(TRANSACTIONS + 1), range(2 * TRANSACTIONS + 1)
 QUICK = {
-    "short": SHORT,
+    "short": [
+        *((outage, fault, 30) for fault in FAULTS),
+        (one_entry, daemon_down), (two_daemons,), (staggered_return, 15),
+        (wrong_key,), (refused_name,), (failing_name, 20),
+        (outage, databases_locked, 30, PowerDNS, BOTH, PLAIN),
+        (outage, databases_locked, 30, PowerDNS, BOTH,
+         PLAIN | {"sync_zones": [FORWARD, BRANCH]})],
+    "one forward zone": [(outage, *row) for row in (
+        (forward_not_loaded, 30, RndcBind, README, PLAIN),
+        (reverse_not_loaded_during_reboot, 20, RndcBind, README, README_SYNCED),
+        (forward_returns_after_daemon, 15, RndcBind, README, PLAIN),
+        (server_reboots, 20, PowerDNS, BY_DIRECTION, PLAIN),
+        (database_locked, 110, PowerDNS, README, PLAIN, ONE_ROUND))],
     "zone faults": [(broken_zone, *row) for row in (
         (zone_not_loaded, RndcBind, ONE, PLAIN),
         (zone_not_loaded, RndcBind, ONE, SYNCED | WORKERS),
@@ -435,9 +486,19 @@ QUICK = {
         (disk_full, PowerDNS, SEPARATE, SYNCED))]}
 SLOW = {
     "minute": [(outage, fault, 50) for fault in FAULTS],
+    "minute of one zone": [(outage, *row) for row in (
+        (forward_not_loaded, 50, RndcBind, README, PLAIN | WORKERS),
+        (reverse_not_loaded_during_reboot, 50, RndcBind, README,
+         README_SYNCED | WORKERS),
+        (forward_not_loaded, 50, RndcBind, BOTH, PLAIN),
+        (forward_returns_after_daemon, 30, RndcBind, ONE, SYNCED),
+        (server_reboots, 50, Knot, SEPARATE, PLAIN | WORKERS),
+        (server_reboots, 50, PowerDNS, SEPARATE, SYNCED | WORKERS))],
     "variants": [*((one_entry, fault) for fault in FAULTS[1:]),
-                 *((outage_without_sync, fault) for fault in FAULTS)],
-    "limits": [(outage, daemon_down, 120, range(2 * TRANSACTIONS + 1)),
+                 *((outage, fault, 30, PowerDNS, BOTH, PLAIN)
+                   for fault in FAULTS)],
+    "limits": [(outage, daemon_down, 120, PowerDNS, BOTH, SYNCED, TWO_ROUNDS),
+               (outage, database_locked, 110, PowerDNS, BOTH, PLAIN, ONE_ROUND),
                (staggered_return, 25), (failing_name, 70),
                (broken_zone, zone_not_loaded, RndcBind, ONE, PLAIN, 0, 120)]}
 

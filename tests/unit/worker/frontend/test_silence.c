@@ -7,8 +7,6 @@
 #define SECOND_US UINT64_C(1000000)
 #define EXPIRY_US (11 * SECOND_US)
 
-enum { SHARED_TARGET, OWN_TARGET };
-
 /* What happens in each second of a phase. */
 enum event {
 	FAILS = 1 << 0, /* an update of the zone */
@@ -19,13 +17,7 @@ enum event {
 	NONE_WORKS = 1 << 4,
 	OTHER_WORKS = 1 << 5,
 	ITSELF_WORKS = 1 << 6,
-	BOTH_WORK = 1 << 7,
-	/* How the update has failed. */
-	SHARED_IS_SLOW = 1 << 8,
-	OWN_IS_SLOW = 1 << 9,
-	WRITE_FAILS = 1 << 10,
-	OTHER_CREATES = 1 << 11, /* a name, in the other zone */
-	ALL_ARE_SYNCED = 1 << 12,
+	BOTH_WORK = ITSELF_WORKS | OTHER_WORKS,
 	ALONE = FAILS | OTHER_WORKS,
 	OUTAGE = FAILS | NONE_WORKS
 };
@@ -45,35 +37,23 @@ static void
 run_second(struct silence *silence, unsigned events, uint64_t now_us)
 {
 	struct name zone = zone_of(0), other = zone_of(1);
-	struct silence_report report = {.nworking = 1,
-	    .has_plain = (events & ALL_ARE_SYNCED) == 0,
-	    .targets = targets_only(SHARED_TARGET),
-	    .checksum = name_checksum(events & OTHER_WORKS ? &other : &zone)};
-	struct silence_update here = {.zone = name_checksum(&zone),
-	    .targets = targets_only(events & OWN_IS_SLOW ? OWN_TARGET
-							 : SHARED_TARGET)};
-	struct silence_update there = {.zone = name_checksum(&other),
-	    .is_creation = (events & OTHER_CREATES) != 0};
+	struct silence_report report = {.nworking = 0};
 
-	if (events & (SHARED_IS_SLOW | OWN_IS_SLOW))
-		here.fault = SILENCE_FAULT_TIMEOUT;
-	if (events & WRITE_FAILS)
-		here.fault = SILENCE_FAULT_WRITE;
 	if (events & OTHER_FAILS)
-		silence_note_failure(silence, &there, now_us,
+		silence_note_failure(silence, &other, now_us,
 		    now_us + EXPIRY_US);
 	if (events & FAILS)
-		silence_note_failure(silence, &here, now_us,
+		silence_note_failure(silence, &zone, now_us,
 		    now_us + EXPIRY_US);
 	if (events & SUCCEEDS)
-		silence_note_success(silence, &here, now_us);
-	if (events & (OTHER_SUCCEEDS | OTHER_CREATES))
-		silence_note_success(silence, &there, now_us);
-	if (events & NONE_WORKS)
-		report.nworking = 0;
-	if (events & BOTH_WORK)
-		report.nworking = 2;
-	if (events & (NONE_WORKS | OTHER_WORKS | ITSELF_WORKS | BOTH_WORK))
+		silence_note_success(silence, &zone);
+	if (events & OTHER_SUCCEEDS)
+		silence_note_success(silence, &other);
+	if (events & ITSELF_WORKS)
+		report.checksums[report.nworking++] = name_checksum(&zone);
+	if (events & OTHER_WORKS)
+		report.checksums[report.nworking++] = name_checksum(&other);
+	if (events & (NONE_WORKS | BOTH_WORK))
 		silence_note_report(silence, &report, now_us);
 }
 
@@ -85,51 +65,37 @@ test_end_of_silence(void **state)
 		bool has_ended;
 		struct phase {
 			unsigned events, seconds;
-		} phases[3];
+		} phases[4];
 	} rows[] = {
-	    {"five seconds", false, {{ALONE, 1 + 5}}},
-	    {"six seconds", true, {{ALONE, 1 + 6}}},
-	    {"passes its checks", true, {{FAILS | BOTH_WORK, 7}}},
+	    {"54 seconds", false, {{ALONE, 1 + 54}}},
+	    {"55 seconds", true, {{ALONE, 1 + 55}}},
+	    {"passes its checks", true, {{FAILS | BOTH_WORK, 56}}},
 	    {"the only zone", false, {{FAILS | ITSELF_WORKS, 200}}},
 	    {"the other fails too", false, {{ALONE | OTHER_FAILS, 200}}},
-	    {"the other has failed once", true,
-		{{OTHER_FAILS, 1}, {0, 5}, {ALONE, 60}}},
-	    {"only the other fails", false, {{OTHER_FAILS | BOTH_WORK, 7}}},
+	    {"both only pass their checks", false,
+		{{FAILS | OTHER_FAILS | BOTH_WORK, 200}}},
+	    {"the other's failure expires", true,
+		{{ALONE, 54}, {ALONE | OTHER_FAILS, 1}, {FAILS, 5},
+		    {OTHER_WORKS, 7}}},
+	    {"only the other fails", false, {{OTHER_FAILS | BOTH_WORK, 200}}},
 	    {"the other recovers", true,
-		{{ALONE | OTHER_FAILS | OTHER_SUCCEEDS, 7}}},
-	    {"no more reports", false, {{ALONE, 3}, {FAILS, 200}}},
-	    {"a success", false, {{ALONE, 9}, {SUCCEEDS, 1}, {ALONE, 6}}},
-	    {"a short pause", true, {{ALONE, 9}, {0, 10}}},
-	    {"a long pause", false, {{ALONE, 9}, {0, 11}}},
-	    {"a new failure", false, {{ALONE, 9}, {0, 11}, {ALONE, 6}}},
-	    {"its own target is slow", true, {{ALONE | OWN_IS_SLOW, 7}}},
-	    {"a shared target is slow", false, {{ALONE | SHARED_IS_SLOW, 55}}},
-	    {"and stays slow", true, {{ALONE | SHARED_IS_SLOW, 56}}},
-	    {"between long timeouts", false,
-		{{ALONE | SHARED_IS_SLOW, 1}, {OTHER_WORKS, 10}}},
-	    {"was just slow", false, {{ALONE | SHARED_IS_SLOW, 9}, {ALONE, 5}}},
-	    {"is no longer slow", true,
-		{{ALONE | SHARED_IS_SLOW, 9}, {ALONE, 6}}},
-	    {"a full disk", false,
-		{{ALONE | WRITE_FAILS | OTHER_SUCCEEDS, 55}}},
-	    {"others pass write tests", true,
-		{{ALONE | WRITE_FAILS | ALL_ARE_SYNCED, 7}}},
-	    {"its last write", false,
-		{{ALONE | WRITE_FAILS | OTHER_CREATES, 1},
-		    {ALONE | WRITE_FAILS, 54}}},
-	    {"other writes work", true,
-		{{ALONE | WRITE_FAILS | OTHER_CREATES, 8}}},
+		{{ALONE | OTHER_FAILS | OTHER_SUCCEEDS, 56}}},
+	    {"the other fails later", true,
+		{{ALONE, 56}, {ALONE | OTHER_FAILS, 9}}},
+	    {"no reports", false, {{FAILS, 200}}},
+	    {"no more reports", false, {{ALONE, 55}, {FAILS, 200}}},
+	    {"a success", false, {{ALONE, 60}, {SUCCEEDS, 1}, {ALONE, 55}}},
+	    {"a short pause", true, {{ALONE, 60}, {0, 10}}},
+	    {"a long pause", false, {{ALONE, 60}, {0, 11}}},
+	    {"a new failure", false, {{ALONE, 60}, {0, 11}, {ALONE, 55}}},
 	    {"a total outage", false, {{OUTAGE, 200}}},
 	    {"becomes total", false, {{ALONE, 200}, {OUTAGE, 1}}},
-	    {"may return last", false, {{OUTAGE, 5}, {ALONE, 50}}},
-	    {"has not returned", true, {{OUTAGE, 5}, {ALONE, 51}}},
-	    {"first tried after the outage", false,
-		{{NONE_WORKS, 5}, {ALONE, 54}}},
-	    {"long after the outage", true,
-		{{NONE_WORKS, 5}, {0, 50}, {ALONE, 7}}},
-	    {"just after a long outage", false, {{OUTAGE, 200}, {ALONE, 5}}},
-	    {"broken before the outage", true,
-		{{ALONE, 60}, {OUTAGE, 1}, {ALONE, 6}}},
+	    {"may return last", false, {{OUTAGE, 200}, {ALONE, 54}}},
+	    {"has not returned", true, {{OUTAGE, 200}, {ALONE, 55}}},
+	    {"an outage does not count", false,
+		{{ALONE, 1 + 30}, {OUTAGE, 9}, {ALONE, 24}}},
+	    {"the time before it does", true,
+		{{ALONE, 1 + 30}, {OUTAGE, 9}, {ALONE, 25}}},
 	};
 	const struct name zone = zone_of(0);
 	const struct row *row;
@@ -152,26 +118,49 @@ test_end_of_silence(void **state)
 	}
 }
 
+/* Lets zones fail for SILENCE_US. The first nworking pass their checks. */
+static void
+fail_zones(struct silence *silence, unsigned nfailing, unsigned nworking)
+{
+	struct silence_report report = {.nworking = nworking};
+	unsigned i;
+
+	*silence = (struct silence){.nzones = 0};
+	for (i = 0; i < nfailing; i++) {
+		struct name zone = zone_of(i);
+
+		silence_note_failure(silence, &zone, 0, SILENCE_US + EXPIRY_US);
+		if (i < SILENCE_LISTED_MAX)
+			report.checksums[i] = name_checksum(&zone);
+	}
+	silence_note_report(silence, &report, SILENCE_US);
+}
+
+static void
+test_unlisted_zone_counts_as_working(void **state)
+{
+	const struct name zone = zone_of(0);
+	struct silence silence;
+
+	(void)state;
+	fail_zones(&silence, SILENCE_LISTED_MAX, SILENCE_LISTED_MAX);
+	assert_false(silence_has_ended(&silence, &zone, SILENCE_US));
+	fail_zones(&silence, SILENCE_LISTED_MAX, SILENCE_LISTED_MAX + 1);
+	assert_true(silence_has_ended(&silence, &zone, SILENCE_US));
+}
+
 static void
 test_zone_beyond_the_limit_stays_silent(void **state)
 {
-	const struct silence_report report = {.nworking = 2};
-	struct silence silence = {.nzones = 0};
-	struct name zone;
+	struct silence silence;
 	unsigned i;
 
 	(void)state;
+	fail_zones(&silence, SILENCE_ZONES_MAX + 1, 2 * SILENCE_ZONES_MAX);
 	for (i = 0; i <= SILENCE_ZONES_MAX; i++) {
-		zone = zone_of(i);
-		silence_note_failure(&silence,
-		    &(struct silence_update){.zone = name_checksum(&zone)}, 0,
-		    EXPIRY_US);
-	}
-	silence_note_report(&silence, &report, SILENCE_ZONE_US);
-	for (i = 0; i <= SILENCE_ZONES_MAX; i++) {
-		zone = zone_of(i);
-		assert_int_equal(silence_has_ended(&silence, &zone,
-				     SILENCE_ZONE_US),
+		struct name zone = zone_of(i);
+
+		assert_int_equal(silence_has_ended(&silence, &zone, SILENCE_US),
 		    i < SILENCE_ZONES_MAX);
 	}
 }
@@ -181,6 +170,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_end_of_silence),
+	    cmocka_unit_test(test_unlisted_zone_counts_as_working),
 	    cmocka_unit_test(test_zone_beyond_the_limit_stays_silent),
 	};
 
