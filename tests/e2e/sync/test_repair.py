@@ -14,6 +14,7 @@ from expect import SIGNED, check
 from mux import ENDLESS_MS, LONG_DEADLINE
 from scripted_sync import (SYNCED, apply, assert_repaired, name, refuse_updates,
                            send_changes, zone_server)
+from sync_rig import stamp_owner
 from target_util import DOWN, UP, count
 from wire import (A, ANY, IN, NOERROR, NONE, REFUSED, SERVFAIL, TXT, YXDOMAIN,
                   address, message, rr, sign)
@@ -120,8 +121,8 @@ def test_zone_that_is_not_loaded_is_given_as_the_cause(synced, pair):
 
 
 def test_outdated_copy_is_given_as_the_cause(synced, pair):
-    """The second server has loaded the zone. It lacks one name, and later all
-    records."""
+    """The second server has loaded the zone. It lacks one name, and the stamp
+    of another is damaged."""
     daemon = synced(pair)
     pair[1].stop()
     apply(daemon, address(name("missed")))
@@ -133,7 +134,8 @@ def test_outdated_copy_is_given_as_the_cause(synced, pair):
     assert_failure(daemon, "missed", "latest change of this name")
     pair[0].stop()
     daemon.wait_log(DOWN.format("mem-1"))
-    pair[1].wipe()
+    owner = name(stamp_owner(name("new") + "."))
+    pair[1].edit(f"{owner}. 1 CNAME damaged.invalid.")
     assert_failure(daemon, "new", "latest change of this name")
 
 
