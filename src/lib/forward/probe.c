@@ -259,5 +259,8 @@ probe_text(const struct probe_result *result, char buf[PROBE_TEXT_MAX])
 	if (probe_is_valid(query) || probe_is_valid(update))
 		return update_text(update,
 		    query->has_records || probe_is_valid(update), buf);
+	if (query->is_authenticated && query->rcode == RCODE_SERVFAIL)
+		return "SERVFAIL; check in the server's log that the zone is "
+		       "loaded";
 	return unauthenticated_text(query, update, buf);
 }

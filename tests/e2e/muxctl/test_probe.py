@@ -36,6 +36,8 @@ DIAGNOSES = {
         "clock skew of (4000|4001) s: the server's clock is behind ours",),
     "zone": (custom_reply(rcode=REFUSED), custom_reply(rcode=NOTAUTH),
              "zone not served"),
+    "not-loaded": (custom_reply(rcode=wire.SERVFAIL),) * 2 + (
+        "SERVFAIL; check in the server's log that the zone is loaded",),
     "refused": (soa, custom_reply(rcode=REFUSED), "updates refused;"),
     "PowerDNS": (unsigned(NOTAUTH), unsigned(REFUSED),
                  "our key is rejected"),
