@@ -253,6 +253,14 @@ def test_outage_of_the_other_zone_pauses_the_count(start_site):
     assert site.retry(SHORT_FAULT_S, BRANCH) == SERVFAIL
 
 
+def test_zone_that_another_has_starved_still_gets_servfail(start_site):
+    site = start_site([FORWARD], [BRANCH, REVERSE])
+    site.servers[1].stop()
+    assert_silence_ends(site, BRANCH)
+    assert site.retry(SHORT_FAULT_S, REVERSE) is None
+    assert site.attempt(BRANCH) == SERVFAIL
+
+
 @pytest.mark.asan
 def test_only_an_applied_update_restores_the_silence(start_site):
     site = start_site([FORWARD], [BRANCH])

@@ -17,6 +17,7 @@ enum event {
 	NONE_WORKS = 1 << 4,
 	OTHER_WORKS = 1 << 5,
 	ITSELF_WORKS = 1 << 6,
+	THIRD_FAILS = 1 << 7, /* a zone that is in no report */
 	BOTH_WORK = ITSELF_WORKS | OTHER_WORKS,
 	ALONE = FAILS | OTHER_WORKS,
 	OUTAGE = FAILS | NONE_WORKS
@@ -36,11 +37,14 @@ zone_of(unsigned number)
 static void
 run_second(struct silence *silence, unsigned events, uint64_t now_us)
 {
-	struct name zone = zone_of(0), other = zone_of(1);
+	struct name zone = zone_of(0), other = zone_of(1), third = zone_of(2);
 	struct silence_report report = {.nworking = 0};
 
 	if (events & OTHER_FAILS)
 		silence_note_failure(silence, &other, now_us,
+		    now_us + EXPIRY_US);
+	if (events & THIRD_FAILS)
+		silence_note_failure(silence, &third, now_us,
 		    now_us + EXPIRY_US);
 	if (events & FAILS)
 		silence_note_failure(silence, &zone, now_us,
@@ -88,6 +92,10 @@ test_end_of_silence(void **state)
 	    {"a short pause", true, {{ALONE, 60}, {0, 10}}},
 	    {"a long pause", false, {{ALONE, 60}, {0, 11}}},
 	    {"a new failure", false, {{ALONE, 60}, {0, 11}, {ALONE, 55}}},
+	    {"starved by a third", true,
+		{{ALONE, 60}, {THIRD_FAILS | OTHER_WORKS, 60}}},
+	    {"that time does not count", false,
+		{{ALONE, 1}, {THIRD_FAILS | OTHER_WORKS, 60}, {ALONE, 30}}},
 	    {"a total outage", false, {{OUTAGE, 200}}},
 	    {"becomes total", false, {{ALONE, 200}, {OUTAGE, 1}}},
 	    {"may return last", false, {{OUTAGE, 200}, {ALONE, 54}}},
