@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """With the domains that "export kea" prints, no fault of up to 50 seconds loses
-a lease, and a zone that stays broken starves no other. The cases mostly wait,
-so they run at the same time. "pytest -s" shows the figures of
+a new lease, and a zone that stays broken starves no other. The cases mostly
+wait, so they run at the same time. "pytest -s" shows the figures of
 doc/design/BENCHMARKS.md 9."""
 import collections
 import concurrent.futures
