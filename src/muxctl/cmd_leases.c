@@ -56,6 +56,13 @@ fail(const char *subject, const char *reason)
 	return false;
 }
 
+static _Noreturn void
+exit_out_of_memory(void)
+{
+	(void)fail("leases", "Kea's response needs too much memory");
+	exit(LEASES_FAILED);
+}
+
 /* Preparation */
 
 static bool
@@ -285,6 +292,7 @@ cmd_leases_run(const struct conf *conf,
 	enum cmd_leases_status status = LEASES_FAILED;
 	struct addr_table *addrs = NULL;
 
+	kea_json_init(exit_out_of_memory);
 	if (prepare(&survey, options)) {
 		addrs = ctl_resolve_targets(conf);
 		if (addrs != NULL)

@@ -4,13 +4,14 @@
 #define MUXCTL_LEASES_ARRAY_H
 
 #include <stdbool.h>
-#include <stdint.h>
 #include <stdlib.h>
+
+#define ARRAY_SIZE_MAX (1 << 30) /* bytes; holds a million leases */
 
 /*
  * Returns an array of count elements of size bytes, with room for one more. The
  * array is NULL or an earlier result, and may move. Returns NULL, and leaves it
- * unchanged, if out of memory.
+ * unchanged, if out of memory or if it would exceed ARRAY_SIZE_MAX.
  */
 static inline void *
 array_grow(void *array, size_t count, size_t size)
@@ -20,7 +21,7 @@ array_grow(void *array, size_t count, size_t size)
 
 	if (!is_full)
 		return array;
-	if (count > SIZE_MAX / 2 / size)
+	if (count > ARRAY_SIZE_MAX / 2 / size)
 		return NULL;
 	return realloc(array, count == 0 ? size : 2 * count * size);
 }

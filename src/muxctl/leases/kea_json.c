@@ -15,6 +15,7 @@
 #define CLIENT_ID_DUID_OFFSET 5
 #define DUID_LEN_MAX 130 /* RFC 8415 11.1 */
 #define HEXADECIMAL 16
+#define HEAP_SIZE_MAX (512 << 20) /* bytes for one parsed response */
 #define UPTIME_ERROR_S 2 /* from rounding, and the delay of a response */
 
 /* The "result" of a response, and the "state" of a lease. */
@@ -33,13 +34,26 @@ union block_header {
 	max_align_t alignment;
 };
 
+/* Jansson's memory. Its hooks have no argument for this. */
+static struct {
+	size_t size; /* bytes in use, including the headers */
+	void (*fatal)(void);
+} heap;
+
+/* Never returns NULL. The lexer of Jansson 2.14 ignores that, and then writes
+ * past the end of a buffer. */
 static void *
 allocate(size_t size)
 {
-	union block_header *header = malloc(sizeof(*header) + size);
+	union block_header *header = NULL;
 
-	if (header == NULL)
-		return NULL;
+	heap.size += sizeof(*header) + size;
+	if (heap.size <= HEAP_SIZE_MAX)
+		header = malloc(sizeof(*header) + size);
+	if (header == NULL) {
+		heap.fatal();
+		abort();
+	}
 	header->size = size;
 	return header + 1;
 }
@@ -49,8 +63,16 @@ erase_and_free(void *block)
 {
 	union block_header *header = (union block_header *)block - 1;
 
+	heap.size -= sizeof(*header) + header->size;
 	explicit_bzero(block, header->size);
 	free(header);
+}
+
+void
+kea_json_init(void (*fatal)(void))
+{
+	heap.fatal = fatal;
+	json_set_alloc_funcs(allocate, erase_and_free);
 }
 
 bool
@@ -110,7 +132,6 @@ parse(struct kea_server *server, struct kea_response response,
 	bool ok = true;
 	json_t *root;
 
-	json_set_alloc_funcs(allocate, erase_and_free);
 	root = json_loadb(response.text, response.len, JSON_ALLOW_NUL, NULL);
 	*arguments = NULL;
 	if (json_unpack(root, "{s:I}", "result", &result) != 0)

@@ -34,6 +34,9 @@ struct kea_page {
 	struct addr last; /* unchanged if count is 0 */
 };
 
+/* Call this first. If memory runs out while a response is parsed, or if that
+ * needs more than 512 MiB, fatal is called. It must end the process. */
+void kea_json_init(void (*fatal)(void));
 /* Sets server->error, and returns false. */
 bool kea_json_fail(struct kea_server *server, const char *fmt, ...)
     PRINTF_LIKE(2, 3);

@@ -4,6 +4,8 @@
 #include "lib/dns/dns.h"
 #include "muxctl/leases/array.h"
 
+#define ADDED_SIZE_MAX (512 << 20) /* bytes */
+
 bool
 snapshot_add(struct snapshot *snapshot, size_t target, const struct rr *rr)
 {
@@ -13,11 +15,15 @@ snapshot_add(struct snapshot *snapshot, size_t target, const struct rr *rr)
 	    .targets = targets_only(target)};
 	struct snapshot_record *grown =
 	    array_grow(snapshot->records, snapshot->count, sizeof(*grown));
+	size_t len = record.owner_len + record.rdata_len;
 
 	if (grown == NULL)
 		return false;
 	snapshot->records = grown;
-	record.owner = malloc(record.owner_len + record.rdata_len);
+	snapshot->added_size += sizeof(record) + len;
+	if (snapshot->added_size > ADDED_SIZE_MAX)
+		return false;
+	record.owner = malloc(len);
 	if (record.owner == NULL)
 		return false;
 	record.rdata = record.owner + record.owner_len;
@@ -76,7 +82,7 @@ snapshot_free(struct snapshot *snapshot)
 	while (snapshot->count > 0)
 		free(snapshot->records[--snapshot->count].owner);
 	free(snapshot->records);
-	snapshot->records = NULL;
+	*snapshot = (struct snapshot){.records = NULL};
 }
 
 static int
@@ -101,7 +107,8 @@ snapshot_find(const struct snapshot *snapshot, const struct name *owner)
 	       compare_owner(owner, &records[end]) == 0)
 		end++;
 	return (struct snapshot){
-	    end > first ? &records[first] : NULL, end - first};
+	    .records = end > first ? &records[first] : NULL,
+	    .count = end - first};
 }
 
 static bool

@@ -19,10 +19,11 @@ struct snapshot_record {
 struct snapshot {
 	struct snapshot_record *records;
 	size_t count;
+	size_t added_size; /* bytes that snapshot_add() has allocated */
 };
 
 /* Adds a target's record, which is in canonical form. Returns false if out of
- * memory. */
+ * memory, or if the records of all targets need more than 512 MiB. */
 bool snapshot_add(struct snapshot *snapshot, size_t target,
     const struct rr *rr);
 /* Sorts the records by owner, and merges those that are equal. */

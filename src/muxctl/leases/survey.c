@@ -49,7 +49,7 @@ collect(struct session *session, size_t target, const struct record *record,
 	    conf_is_metadata_of(session->zone, &rr.owner))
 		return;
 	if (!snapshot_add(&judge->snapshot, target, &rr))
-		session_fail(session, target, "out of memory");
+		session_fail(session, target, "the zones need too much memory");
 }
 
 static bool

@@ -4,8 +4,10 @@ control socket that does what a real Kea cannot be made to do."""
 import contextlib
 import json
 import os
+import pathlib
 import pty
 import pwd
+import resource
 import socket
 import socketserver
 import struct
@@ -19,7 +21,7 @@ import kea_records
 import mux
 import needs
 import wire
-from authority import ZoneServer
+from authority import Transfer, ZoneServer, name_text
 from kea_updates import FORWARD, REVERSE
 from mux import muxctl
 from namespace import free_port
@@ -37,6 +39,7 @@ HOST, ADDRESS = f"pc.{FORWARD}.", "192.0.2.100"
 REPAIR = ("--repair", "--yes")
 RESULT_EMPTY, STATE_RECLAIMED = 3, 2
 LIMIT_S = 90
+MIB = 1 << 20
 
 
 def lease(name=HOST, address=ADDRESS, state=0):
@@ -56,7 +59,7 @@ class ScriptedKea(socketserver.UnixStreamServer):
         super().__init__(str(path), None)
         self.path, self.leases, self.faults = path, [], {}
         self.named = []  # the leases that a query by name finds
-        self.commands, self.users = [], set()
+        self.commands, self.users, self.peer_pid = [], set(), None
         threading.Thread(target=self.serve_forever, args=[mux.POLL_S]).start()
 
     def __exit__(self, *unused):
@@ -79,8 +82,9 @@ class ScriptedKea(socketserver.UnixStreamServer):
 
     def finish_request(self, sock, unused):
         credentials = struct.Struct("3i")  # PID, UID, GID
-        self.users.add(credentials.unpack(sock.getsockopt(
-            socket.SOL_SOCKET, socket.SO_PEERCRED, credentials.size))[1])
+        self.peer_pid, user, _ = credentials.unpack(sock.getsockopt(
+            socket.SOL_SOCKET, socket.SO_PEERCRED, credentials.size))
+        self.users.add(user)
         request = json.loads(sock.recv(1000))
         command = request["command"]
         self.commands.append(command)
@@ -191,6 +195,59 @@ def test_bad_response_gives_one_error(make_site, command, response, error):
     assert line.startswith(f"ddns-muxctl: {site.kea.path}: ")
     assert error in line and PASSWORD not in line
     assert len(site.kea.commands) < 20
+    site.assert_unchanged()
+
+
+@pytest.mark.timing  # AddressSanitizer does not survive the limit
+@pytest.mark.parametrize("spare_mib", [1, 7, 13])
+def test_failed_allocation_ends_the_command(make_site, spare_mib):
+    """The command runs as Kea's user, who can therefore lower its limits."""
+    def limit_and_respond(sock):
+        pid = site.kea.peer_pid
+        pages = int(pathlib.Path(f"/proc/{pid}/statm").read_text().split()[0])
+        limit = pages * resource.getpagesize() + spare_mib * MIB
+        resource.prlimit(pid, resource.RLIMIT_AS, (limit, limit))
+        return success("x" * 8 * MIB)
+    site = make_site()
+    site.kea.faults["config-get"] = limit_and_respond
+    found = json.loads(site.run("--json", status=2).stdout)
+    assert "too much memory" in found["error"]
+
+
+@pytest.mark.parametrize("size_mib, status", [(3, 0), (20, 2)])
+def test_memory_is_bounded_for_each_response(make_site, size_mib, status):
+    """The command asks for the status often enough to exceed a total bound."""
+    site = make_site()
+    site.kea.leases = [lease(), lease("-", "192.0.2.101")]
+    site.kea.faults["status-get"] = success(
+        {"padding": [{}] * (size_mib * MIB // len("{}, "))})
+    errors = site.run(*REPAIR, status=status).stderr.splitlines()
+    assert len(errors) == (1 if status else 0)
+    assert all("too much memory" in line for line in errors)
+
+
+def test_memory_is_bounded_for_the_zones(make_site):
+    """By compression, a record of 14 octets has two names of 255."""
+    def transfer(r):
+        if r.msg.zone[0].rtype != wire.AXFR:
+            server.serve(r)
+            return
+        zone, out = r.msg.zone[0].owner, Transfer(r)
+        first = wire.rr(wire.long_name(255, name_text(zone)), wire.PTR,
+                        rdata=zone)
+        pointer = struct.pack(">H", 0xc000 + 12 + len(wire.question(zone)))
+        soa = wire.rr(zone, wire.SOA, rdata=bytes(22))
+        with contextlib.suppress(OSError):
+            out.send([soa])
+            for _ in range(300):
+                out.send([first] +
+                         [wire.rr(pointer, wire.PTR, rdata=pointer)] * 4000)
+        r.close()
+    site = make_site()
+    server = site.servers[1]
+    server.default = transfer
+    (line,) = site.run(*REPAIR, status=2).stderr.splitlines()
+    assert "too much memory" in line
     site.assert_unchanged()
 
 

@@ -8,6 +8,7 @@
 
 #include "lib/dns/reverse.h"
 #include "lib/dns/text.h"
+#include "muxctl/leases/array.h"
 #include "muxctl/leases/kea_key.h"
 #include "check.h"
 #include "conf_build.h"
@@ -557,6 +558,17 @@ test_only_the_keys_that_fit_best_are_keas(void **state)
 	assert_null(kea_key_next(&conf, &zone, &host, NULL));
 }
 
+static void
+test_findings_are_bounded(void **state)
+{
+	struct finding_list list = {.count = 1};
+
+	(void)state;
+	while (2 * list.count * sizeof(struct finding) <= ARRAY_SIZE_MAX)
+		list.count *= 2;
+	assert_false(finding_add(&list, &(struct finding){.type = TYPE_A}));
+}
+
 int
 main(void)
 {
@@ -565,6 +577,7 @@ main(void)
 	    cmocka_unit_test(test_lease_is_found_but_never_deleted),
 	    cmocka_unit_test(test_surveys_must_agree_in_every_detail),
 	    cmocka_unit_test(test_only_the_keys_that_fit_best_are_keas),
+	    cmocka_unit_test(test_findings_are_bounded),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

@@ -320,5 +320,6 @@ main(void)
 	    cmocka_unit_test(test_only_a_synchronised_server_is_trusted),
 	};
 
+	kea_json_init(abort);
 	return cmocka_run_group_tests(tests, NULL, NULL);
 }
