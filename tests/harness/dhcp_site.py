@@ -72,6 +72,7 @@ class KeaDhcp(Server):
         super().__init__(tempfile.mkdtemp(prefix="ddns-mux-kea."))
         self.settle, self.socket = settle, str(self.dir / "socket")
         self.lease_file, self.relay_port = self.dir / "leases", free_port()
+        self.variables = dict(os.environ)
         self.subnets = [
             {"id": n, "subnet": subnet, "pools": [{"pool": pool}]}
             for n, (subnet, pool) in enumerate(SUBNETS[self.FAMILY].items(), 1)]
@@ -105,8 +106,17 @@ class KeaDhcp(Server):
             program, "-c", "kea.json", f"-p{self.port}", f"-P{self.relay_port}"]
 
     def environment(self):
-        return os.environ | {f"KEA_{kind}_DIR": str(self.dir) for kind in (
+        return self.variables | {f"KEA_{kind}_DIR": str(self.dir) for kind in (
             "PIDFILE", "LOCKFILE", "CONTROL_SOCKET", "DHCP_DATA")}
+
+    def preload(self, shim):
+        """From its next start, Kea has the clock of a shim.Control."""
+        variables = shim.popen["env"]
+        self.variables = variables | {
+            "LD_PRELOAD": shutil.copy(variables["LD_PRELOAD"], self.dir)}
+        if needs.IS_ROOT:
+            for name in "LD_PRELOAD", "SHIM_CONTROL":
+                shutil.chown(self.variables[name], KEA_USER)
 
     def answers(self):
         with contextlib.suppress(OSError):

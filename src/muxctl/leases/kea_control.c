@@ -138,6 +138,9 @@ read_page(struct kea_server *server, const char *command,
 	struct kea_response response;
 	bool ok;
 
+	page->count = 0;
+	if (!server->sends_updates)
+		return true;
 	/* Check before each page, since Kea can restart at any time. */
 	if (!check_status(server))
 		return false;

@@ -1,7 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Commands on the UNIX control socket of a DHCP server. Each blocks for at most
- * 30 seconds per response. Threads: one.
+ * 30 seconds per response. A server that sends no DNS updates counts as having
+ * no leases. Threads: one.
  * Errors: false, with the cause in server->error.
  */
 #ifndef MUXCTL_LEASES_KEA_CONTROL_H

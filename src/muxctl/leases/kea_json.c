@@ -299,13 +299,12 @@ add_config(struct kea_server *server, const json_t *arguments,
 	if (!add_subnets(server, global, scope, config) ||
 	    !add_reservations(server, global, config))
 		return false;
-	for (i = first_scope; is_enabled && i < config->nscopes; i++) {
-		if (config->scopes[i].sends_updates)
-			return true;
-	}
-	return kea_json_fail(server,
-	    "DNS updates are off in this server; name only the sockets of "
-	    "servers that send them");
+	server->sends_updates = false;
+	for (i = first_scope; is_enabled && i < config->nscopes; i++)
+		server->sends_updates |= config->scopes[i].sends_updates;
+	if (!server->sends_updates)
+		config->nscopes = first_scope;
+	return true;
 }
 
 bool
@@ -441,7 +440,12 @@ find_state(const struct lease_scope *scope, json_int_t state, bool is_expired)
 {
 	if (scope == NULL || !scope->sends_updates)
 		return LEASE_UNDECIDED;
-	if (state == STATE_RECLAIMED || state == STATE_RELEASED)
+	/*
+	 * A reclaimed lease must have expired too. Suppose that Kea boots with
+	 * its clock an hour ahead: it reclaims the leases of running hosts.
+	 * Test: test_leases_that_were_reclaimed_early_have_not_ended.
+	 */
+	if ((state == STATE_RECLAIMED && is_expired) || state == STATE_RELEASED)
 		return LEASE_ENDED;
 	/* Leave it to Kea to end a lease, so that our clock deletes nothing. */
 	if ((state == STATE_DEFAULT || state == STATE_REGISTERED) &&

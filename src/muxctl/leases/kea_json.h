@@ -17,6 +17,7 @@ struct kea_server {
 	const char *path; /* of its control socket */
 	size_t index;
 	int family; /* AF_INET or AF_INET6, after kea_json_read_config() */
+	bool sends_updates; /* in any scope; after kea_json_read_config() */
 	uint64_t uptime_s; /* after kea_json_check_status() */
 	bool lacks_command; /* it does not support the last command */
 	char error[KEA_ERROR_SIZE]; /* printable ASCII */
@@ -40,8 +41,8 @@ void kea_json_init(void (*fatal)(void));
 /* Sets server->error, and returns false. */
 bool kea_json_fail(struct kea_server *server, const char *fmt, ...)
     PRINTF_LIKE(2, 3);
-/* Adds the response to "config-get" to config, and sets server->family. Fails
- * if the server sends no DNS updates. */
+/* Adds the response to "config-get" to config, and sets server->family. Adds
+ * nothing if the server sends no DNS updates. */
 bool kea_json_read_config(struct kea_server *server,
     struct kea_response response, struct lease_config *config);
 /* Checks the response to "status-get". Fails if the server is in a state of

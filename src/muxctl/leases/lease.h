@@ -39,11 +39,11 @@ struct lease_config {
 
 /* What a lease says about the records of its address. */
 enum lease_state {
-	/* Nothing: it is declined, is expired but not yet reclaimed, or is in a
-	 * scope that sends no updates. */
+	/* Nothing: it is declined, is either expired or reclaimed but not both,
+	 * or is in a scope that sends no updates. */
 	LEASE_UNDECIDED,
 	LEASE_ACTIVE,
-	LEASE_ENDED /* reclaimed or released */
+	LEASE_ENDED /* expired and reclaimed, or released */
 };
 
 /* The lease of one address. */

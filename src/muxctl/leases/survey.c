@@ -90,6 +90,10 @@ read_leases(struct survey *survey)
 		if (!kea_control_read_config(server, &judge->config))
 			return survey->fail(server->path, server->error);
 	}
+	if (judge->config.nscopes == 0)
+		return survey->fail("leases",
+		    "Kea's DNS updates are off; check \"enable-updates\" and "
+		    "\"ddns-send-updates\"");
 	for (server = survey->servers; server < end; server++) {
 		if (!kea_control_read_leases(server, &judge->config,
 			&judge->leases))

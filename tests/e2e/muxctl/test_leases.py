@@ -43,8 +43,9 @@ MIB = 1 << 20
 
 
 def lease(name=HOST, address=ADDRESS, state=0):
+    lifetime_s = 1 if state == STATE_RECLAIMED else 0xffffffff
     return {"ip-address": address, "subnet-id": 1, "state": state, "cltt": 0,
-            "valid-lft": 0xffffffff, "hostname": name, "fqdn-fwd": True,
+            "valid-lft": lifetime_s, "hostname": name, "fqdn-fwd": True,
             "fqdn-rev": True, "client-id": b"client".hex(":")}
 
 

@@ -22,12 +22,14 @@ import mux
 import needs
 from client import TIMEOUT_S
 from daemon_util import suspended, wait_for
-from dhcp_site import KEA_GROUP, DhcpSite, Kea4, Kea6, hook, mac, records
+from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, hook, mac,
+                       records)
 from namespace import free_port
 from servers import FORWARD, HOST, REVERSE4, REVERSE6, kea_version, random_key
 from sync_rig import CHILD, KINDS, dhcid, eventually
 
 D2_QUEUE = 1024  # requests
+STATE_RECLAIMED = 2
 LOST = {"stale gone 100", "missing new 102"}  # by lose_updates()
 
 
@@ -368,6 +370,7 @@ def test_unusable_kea(dhcp):
     lose_updates(dhcp)
     with dhcp.add_kea(Kea6).stopped():
         assert dhcp.keas[1].socket in dhcp.assert_no_repair(status=2)
+    del dhcp.keas[1]
     with dhcp.kea.stopped():
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = False
     assert "updates are off" in dhcp.assert_no_repair("--force", status=2)
@@ -375,6 +378,18 @@ def test_unusable_kea(dhcp):
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = True
         del dhcp.kea.conf["hooks-libraries"]
     assert "libdhcp_lease_cmds.so" in dhcp.run(status=2)
+
+
+def test_server_without_updates_is_skipped(dhcp):
+    """Like Debian's kea-dhcp6 as installed, it does not have the hook."""
+    lose_updates(dhcp)
+    idle = dhcp.add_kea(Kea6)
+    idle.join("earlier", 100)
+    with idle.stopped():
+        idle.conf["dhcp-ddns"]["enable-updates"] = False
+        del idle.conf["hooks-libraries"]
+    assert listed(dhcp.repair("--force")) == LOST
+    dhcp.assert_like_control()
 
 
 @pytest.mark.parametrize("scope", ["network", "subnet", "pool"])
@@ -458,6 +473,21 @@ def test_restored_lease_does_not_displace_its_successor(dhcp):
         kea.lease_file.write_bytes(backup)
     assert listed(dhcp.assert_no_repair()) == {"unleased current 100",
                                                "taken previous 100"}
+
+
+def test_leases_that_were_reclaimed_early_have_not_ended(dhcp, shim):
+    """Kea boots with its clock ahead, which also makes its removals fail."""
+    for kea in dhcp.kea, dhcp.add_kea(Kea6):
+        kea.join("dual", 100)
+        with dhcp.outage():
+            with kea.stopped():
+                kea.preload(shim)
+                shim.wall_s = LIFETIME_S + 60
+            kea.call("leases-reclaim", {"remove": False})
+            shim.wall_s = 0
+            dhcp.settle(kea)
+        assert kea.lease("get", 100)["state"] == STATE_RECLAIMED
+    assert not listed(dhcp.assert_no_repair("--force"))
 
 
 def test_pool_of_a_second_server(dhcp):

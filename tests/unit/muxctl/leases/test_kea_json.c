@@ -129,7 +129,8 @@ test_state_of_a_lease(void **state)
 	} rows[] = {
 	    {"'state': 0", LEASE_ACTIVE, true, true},
 	    {"'state': 1", .state = LEASE_UNDECIDED},
-	    {"'state': 2", .state = LEASE_ENDED},
+	    {"'state': 2", .state = LEASE_UNDECIDED},
+	    {"'state': 2, 'valid-lft': 100", .state = LEASE_ENDED},
 	    {"'state': 3", .state = LEASE_ENDED},
 	    {"'state': 4", LEASE_ACTIVE, true, true},
 	    {"'state': 5", .state = LEASE_UNDECIDED},
@@ -139,7 +140,7 @@ test_state_of_a_lease(void **state)
 	    {"'fqdn-rev': false", LEASE_ACTIVE, true, false},
 	    {"'hostname': ''", .state = LEASE_ACTIVE},
 	    {"'subnet-id': 2", .state = LEASE_UNDECIDED},
-	    {"'ip-address': '192.0.2.5', 'state': 2", .state = LEASE_UNDECIDED},
+	    {"'ip-address': '192.0.2.5', 'state': 3", .state = LEASE_UNDECIDED},
 	};
 	struct kea_server second = {.index = 2, .family = AF_INET};
 	struct lease lease;
@@ -253,22 +254,25 @@ test_lease_from_before_the_start_is_marked(void **state)
 }
 
 static void
-test_server_without_updates_is_rejected(void **state)
+test_server_without_updates_adds_no_scope(void **state)
 {
 	static const char *const rows[] = {
 	    "'dhcp-ddns': {'enable-updates': false}",
 	    UPDATES_ON "'ddns-send-updates': false"};
-	size_t i;
+	size_t nscopes, i;
 
 	(void)state;
-	configure();
 	for (i = 0; i < NELEMS(rows); i++) {
-		assert_false(kea_json_read_config(&ipv4,
+		configure();
+		nscopes = config.nscopes;
+		assert_true(ipv4.sends_updates);
+		assert_true(kea_json_read_config(&ipv4,
 		    success("{'Dhcp4': {%s, "
 			    "'subnet4': [{'subnet': '10.0.0.0/8'}]}}",
 			rows[i]),
 		    &config));
-		assert_non_null(strstr(ipv4.error, "updates are off"));
+		assert_false(ipv4.sends_updates);
+		assert_int_equal(config.nscopes, nscopes);
 	}
 }
 
@@ -314,7 +318,7 @@ main(void)
 	    cmocka_unit_test(test_state_of_a_lease),
 	    cmocka_unit_test(test_duid_of_a_bad_length_gets_no_updates),
 	    cmocka_unit_test(test_lease_from_before_the_start_is_marked),
-	    cmocka_unit_test(test_server_without_updates_is_rejected),
+	    cmocka_unit_test(test_server_without_updates_adds_no_scope),
 	    cmocka_unit_test(test_bad_name_affects_only_its_lease),
 	    cmocka_unit_test(test_dhcid_matches_the_examples_of_rfc_4701),
 	    cmocka_unit_test(test_only_a_synchronised_server_is_trusted),
