@@ -19,6 +19,7 @@ umask 077
 top=$(cd "$(dirname "$0")/.." && pwd)
 build=$top/${DEMO_BUILD:-build-demo}
 zone=example.org
+reverse=2.0.192.in-addr.arpa
 host=127.0.0.1
 port=5320
 once=
@@ -244,19 +245,22 @@ powerdns_settings()
 powerdns_rows()
 {
 	cat <<-EOF
-	INSERT INTO domains (id, name, type) VALUES (1, '$zone', 'NATIVE');
-	INSERT INTO records (domain_id, name, type, content, ttl, auth) VALUES
-	    (1, '$zone', 'SOA',
-	    'ns.$zone hostmaster.$zone 1 3600 600 604800 60', 3600, 1),
-	    (1, '$zone', 'NS', 'ns.$zone', 3600, 1);
+	INSERT INTO domains (name, type) VALUES
+	    ('$zone', 'NATIVE'), ('$reverse', 'NATIVE');
+	INSERT INTO records (domain_id, name, type, content, ttl, auth)
+	    SELECT id, name, 'SOA',
+	    'ns.$zone hostmaster.$zone 1 3600 600 604800 60', 3600, 1
+	    FROM domains UNION
+	    SELECT id, name, 'NS', 'ns.$zone', 3600, 1 FROM domains;
 	INSERT INTO tsigkeys (name, algorithm, secret) VALUES
 	    ('$1', 'hmac-sha256', '$(secret_of "$1")');
-	INSERT INTO domainmetadata (domain_id, kind, content) VALUES
-	    (1, 'TSIG-ALLOW-DNSUPDATE', '$1'), (1, 'TSIG-ALLOW-AXFR', '$1');
+	INSERT INTO domainmetadata (domain_id, kind, content)
+	    SELECT id, 'TSIG-ALLOW-DNSUPDATE', '$1' FROM domains UNION
+	    SELECT id, 'TSIG-ALLOW-AXFR', '$1' FROM domains;
 	EOF
 }
 
-# Creates a server with an empty zone, replacing any previous one.
+# Creates a server with empty zones, replacing any previous one.
 install_powerdns()
 {
 	rm -rf "${work:?}/$1"
@@ -318,7 +322,7 @@ mux_settings()
 	listen_udp = "$host:$port";
 	listen_tcp = "$host:$port";
 	require_confirmation = "available";
-	sync_zones = [ "$zone" ];
+	sync_zones = [ "$zone", "$reverse" ];
 	sync_edits_from = "target-1";
 	user = "$user";
 	state_dir = "$work/state";
@@ -475,7 +479,7 @@ send_lease()
 	/usr/bin/python3 -I - <<-EOF
 	import json, socket
 	text = json.dumps({
-	    "change-type": 0, "forward-change": True, "reverse-change": False,
+	    "change-type": 0, "forward-change": True, "reverse-change": True,
 	    "fqdn": "$1.$zone.", "ip-address": "$2", "dhcid": "000101" + "AB" * 32,
 	    "lease-expires-on": "20371231235959", "lease-length": 300,
 	    "use-conflict-resolution": True}).encode()
@@ -522,7 +526,8 @@ add_lease()
 	    kea.connect("$dhcp/socket")
 	    kea.sendall(json.dumps({"command": "lease4-add", "arguments": {
 	        "ip-address": "$2", "hw-address": "02:00:00:00:00:01",
-	        "hostname": "$1.$zone.", "fqdn-fwd": True}}).encode())
+	        "hostname": "$1.$zone.", "fqdn-fwd": True,
+	        "fqdn-rev": True}}).encode())
 	    response = json.load(kea.makefile())
 	assert response["result"] == 0, response
 	EOF
@@ -576,7 +581,7 @@ start_powerdns target-2 "$port_2"
 second=$started
 show_in_sync 2
 
-next_screen "4. target-2 is wiped: a new database with an empty zone"
+next_screen "4. target-2 is wiped: a new database with empty zones"
 stop "$second"
 install_powerdns target-2 "$port_2"
 show_targets

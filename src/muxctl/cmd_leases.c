@@ -279,6 +279,8 @@ compare(struct survey *survey, const struct cmd_leases_options *options)
 	if (listing_count(judge, VERDICT_STALE) > 0 ||
 	    listing_count(judge, VERDICT_MISSING) > 0)
 		return LEASES_DIFFER;
+	if (finding_has_blocked(&judge->found))
+		return LEASES_BLOCKED;
 	return LEASES_AGREE;
 }
 

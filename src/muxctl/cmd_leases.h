@@ -9,7 +9,12 @@
 #include "lib/conf/conf.h"
 
 /* The exit statuses of "ddns-muxctl leases" (ddns-muxctl(8)). */
-enum cmd_leases_status { LEASES_AGREE, LEASES_DIFFER, LEASES_FAILED };
+enum cmd_leases_status {
+	LEASES_AGREE,
+	LEASES_DIFFER,
+	LEASES_FAILED,
+	LEASES_BLOCKED = 4 /* not for alerts: any DHCP client can cause it */
+};
 
 /* The command line of "ddns-muxctl leases". */
 struct cmd_leases_options {

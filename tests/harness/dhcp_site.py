@@ -33,6 +33,7 @@ KEA_GROUP = {**KEA_KEY.config(), "zones": ZONES, "leases_only": True,
              "types": ["default", "DHCID"]}
 KEA_USER = "_kea"  # of Debian's packages
 LIFETIME_S = 3600
+COARSE_CLOCK_S = 0.02  # time(3) can lag by a tick
 BARRIER = "barrier.invalid."
 SUBNETS = {4: {"192.0.2.0/25": "192.0.2.100-192.0.2.126",
                "192.0.2.128/25": "192.0.2.160-192.0.2.250"},
@@ -54,6 +55,12 @@ def duid(client):
 
 def packed(address):
     return ipaddress.ip_address(address).packed
+
+
+def next_second(count=1):
+    """Kea's times are whole seconds, so this puts two events in order."""
+    due_s = int(time.time()) + count + COARSE_CLOCK_S
+    wait_for(lambda: time.time() >= due_s, "the clock stands still")
 
 
 def encode(header, options):
@@ -176,6 +183,12 @@ class KeaDhcp(Server):
                    {"expire": int(time.time()) - 2})
         self.call("leases-reclaim", {"remove": False})
         self.settle(self)
+
+    def reserve(self, client, number):
+        with self.stopped():
+            self.subnets[0]["reservations"] = [{
+                "hw-address": mac(client).hex(":"),
+                "ip-address": self.address(number)}]
 
     def insert(self, client, number, name=""):
         """Imports a lease, for which Kea sends no update."""

@@ -23,14 +23,19 @@ static const struct {
 	"it has a lease, but lacks these records"},
     [REASON_NO_REVERSE_ZONE] = {VERDICT_MISSING,
 	"the address has no reverse zone, so Kea may discard its update"},
-    [REASON_RESERVED] = {VERDICT_MISSING,
-	"the name still has the address from before its reservation"},
+    [REASON_PREVIOUS_ADDRESS] = {VERDICT_MISSING,
+	"the name still has the host's previous address"},
     [REASON_STATIC_NAME] = {VERDICT_TAKEN, "the name is static"},
     [REASON_OTHER_CLIENT] = {VERDICT_TAKEN, "another client has the name"},
     [REASON_OTHER_ADDRESS] = {VERDICT_TAKEN, "the name has another address"},
     [REASON_OTHER_PTR] = {VERDICT_TAKEN,
 	"the address has a PTR record that must not be replaced"},
     [REASON_NEWER_LEASE] = {VERDICT_TAKEN, "a newer lease has the same name"},
+    [REASON_BLOCKED_NAME] = {VERDICT_TAKEN,
+	"the name has an unleased address; delete that if it is not in use"},
+    [REASON_BLOCKED_PTR] = {VERDICT_TAKEN,
+	"the address has an unleased PTR record; delete that if it is not in "
+	"use"},
     [REASON_INVALID_NAME] = {VERDICT_SKIPPED, "this is not a valid host name"},
     [REASON_NO_ZONE] = {VERDICT_SKIPPED,
 	"Kea's key cannot register a host in this domain"},
@@ -69,6 +74,19 @@ finding_count_obsolete(const struct finding_list *list, bool is_forced)
 	for (i = 0; i < list->count; i++)
 		count += finding_is_obsolete(&list->findings[i], is_forced);
 	return count;
+}
+
+bool
+finding_has_blocked(const struct finding_list *list)
+{
+	size_t i;
+
+	for (i = 0; i < list->count; i++) {
+		if (list->findings[i].reason == REASON_BLOCKED_NAME ||
+		    list->findings[i].reason == REASON_BLOCKED_PTR)
+			return true;
+	}
+	return false;
 }
 
 struct rr

@@ -27,12 +27,14 @@ enum finding_reason {
 	/* About a record that a lease lacks. */
 	REASON_ABSENT,
 	REASON_NO_REVERSE_ZONE,
-	REASON_RESERVED,
+	REASON_PREVIOUS_ADDRESS,
 	REASON_STATIC_NAME,
 	REASON_OTHER_CLIENT,
 	REASON_OTHER_ADDRESS,
 	REASON_OTHER_PTR,
 	REASON_NEWER_LEASE,
+	REASON_BLOCKED_NAME,
+	REASON_BLOCKED_PTR,
 	REASON_INVALID_NAME,
 	REASON_NO_ZONE,
 	REASON_UNLISTED_ZONE,
@@ -65,6 +67,8 @@ const char *finding_reason_text(enum finding_reason reason);
 bool finding_is_obsolete(const struct finding *finding, bool is_forced);
 /* Returns the number of findings for which finding_is_obsolete() holds. */
 size_t finding_count_obsolete(const struct finding_list *list, bool is_forced);
+/* Returns whether an unleased record is in the way of any lease. */
+bool finding_has_blocked(const struct finding_list *list);
 /* Returns the record, with class IN and TTL 0. Its RDATA points into
  * finding. */
 struct rr finding_record(const struct finding *finding);

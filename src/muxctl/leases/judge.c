@@ -108,24 +108,28 @@ read_record(const struct node *node, const struct snapshot_record *record,
 	return rdata_read_address(record->type, rdata, &finding->address);
 }
 
-/* Returns whether any target has this DHCID at a name, even as an obsolete
- * record. At a reverse name, it shows that Kea has registered the address. */
-static bool
-has_dhcid(const struct judge *judge, struct name name,
+/* Returns the targets that have this DHCID at a name, even as an obsolete
+ * record. */
+static target_set
+find_dhcid(const struct judge *judge, struct name name,
     const struct dhcid *dhcid)
 {
-	struct snapshot node = snapshot_find(&judge->snapshot, &name);
+	const struct snapshot_record *record =
+	    snapshot_match(snapshot_find(&judge->snapshot, &name), TYPE_DHCID,
+		dhcid->rdata, LEASE_DHCID_LEN);
 
-	return snapshot_match(node, TYPE_DHCID, dhcid->rdata,
-		   LEASE_DHCID_LEN) != NULL;
+	return record != NULL ? record->targets : TARGETS_EMPTY;
 }
 
+/* Returns whether Kea has registered an address for the client and the name of
+ * a DHCID. Its update leaves the DHCID at the reverse name (RFC 4703 5.4). An
+ * edit by hand does not, and neither does a lost update. */
 static bool
-has_reverse_zone(const struct judge *judge, const struct lease *lease)
+is_registered(const struct judge *judge, const struct addr *address,
+    struct dhcid dhcid)
 {
-	struct name reverse = reverse_name(&lease->address);
-
-	return lease->wants_ptr && find_zone(judge, &reverse) != NULL;
+	return !targets_is_empty(find_dhcid(judge, reverse_name(address),
+	    &dhcid));
 }
 
 /* Returns whether a host can have this name. No name below a DNAME record can
@@ -180,41 +184,20 @@ judge_without_proof(const struct judge *judge, const struct finding *record,
 		   : REASON_UNKNOWN;
 }
 
-static int
-compare_name(const void *name, const void *element)
-{
-	const struct lease *const *lease = element;
-
-	return name_cmp(name, &(*lease)->name);
-}
-
-/* Returns whether Kea may have registered a lease with this DHCID. */
+/* Returns whether a record is that of the lease's client. Where clients may
+ * share a name, its DHCID can be the one of the other address family. */
 static bool
-may_be_registered(struct judge *judge, const struct lease *lease,
-    const struct dhcid *dhcid)
+is_client_of(struct judge *judge, const struct lease *lease,
+    const struct finding *record)
 {
-	if (has_reverse_zone(judge, lease))
-		return has_dhcid(judge, reverse_name(&lease->address), dhcid);
-	return identifies(judge, dhcid, lease, &lease->name);
-}
+	bool may_share_name =
+	    lease->scope != NULL && !lease->scope->needs_own_dhcid;
 
-/* Returns whether an address record may have been written after Kea's update
- * for an active lease of its owner, and thus by hand. */
-static bool
-may_be_edited(struct judge *judge, const struct finding *record)
-{
-	size_t i = array_find(&record->host, judge->by_name, judge->nleases,
-	    sizeof(struct lease *), compare_name);
-
-	if (has_dhcid(judge, reverse_name(&record->address), &record->dhcid))
-		return false;
-	for (; i < judge->nleases; i++) {
-		if (!name_eq(&judge->by_name[i]->name, &record->host))
-			break;
-		if (may_be_registered(judge, judge->by_name[i], &record->dhcid))
-			return true;
-	}
-	return false;
+	if (identifies(judge, &record->dhcid, lease, &record->host))
+		return true;
+	return may_share_name &&
+	       is_registered(judge, &record->address,
+		   compute_dhcid(judge, lease, &record->host));
 }
 
 /* Returns whether a lease with another name proves that a record is stale. */
@@ -223,7 +206,6 @@ supersedes(struct judge *judge, const struct lease *lease,
     const struct finding *record)
 {
 	const struct name *domain = &lease->scope->suffix;
-	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
 
 	/*
 	 * Ignore a lease from before Kea's start, unless DNS confirms it.
@@ -231,10 +213,22 @@ supersedes(struct judge *judge, const struct lease *lease,
 	 * Test: test_rules, "restored lease".
 	 */
 	if (lease->predates_start &&
-	    !has_dhcid(judge, reverse_name(&lease->address), &dhcid))
+	    !is_registered(judge, &lease->address,
+		compute_dhcid(judge, lease, &lease->name)))
 		return false;
 	if (record->type == TYPE_PTR)
 		return true;
+	/*
+	 * Require proof that Kea wrote the address. Suppose that the operator
+	 * has pointed the old name of a server at its new address, or at its
+	 * successor.
+	 * Test: test_rules, "renamed, and edited" and "pointed at a successor".
+	 */
+	if (is_client_of(judge, lease, record))
+		return is_registered(judge, &record->address,
+		    compute_dhcid(judge, lease, &record->host));
+	if (!is_registered(judge, &record->address, record->dhcid))
+		return false;
 	/*
 	 * Stay within the zone of the subnet. Suppose that a branch office uses
 	 * the same private addresses, with a zone of its own.
@@ -242,10 +236,8 @@ supersedes(struct judge *judge, const struct lease *lease,
 	 */
 	if (name_is_root(domain))
 		domain = &lease->name;
-	if (zone_set_find(&judge->zones, domain) !=
-	    zone_set_find(&judge->zones, &record->host))
-		return false;
-	return !may_be_edited(judge, record);
+	return zone_set_find(&judge->zones, domain) ==
+	       zone_set_find(&judge->zones, &record->host);
 }
 
 static enum finding_reason
@@ -254,31 +246,32 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 {
 	bool is_wanted =
 	    record->type == TYPE_PTR ? lease->wants_ptr : lease->wants_address;
-	bool is_owner;
+	bool is_owner, has_other_name;
 
 	if (lease->state != LEASE_ENDED && name_eq(&lease->name, &record->host))
 		return is_wanted ? REASON_CORRECT : REASON_UNKNOWN;
 	/* Kea erases the name of an ended lease, but keeps its identifier. */
-	is_owner = identifies(judge, &record->dhcid, lease, &record->host);
+	is_owner = is_client_of(judge, lease, record);
 	if (lease->state == LEASE_ENDED)
 		return is_owner ? REASON_ENDED
 				: judge_without_proof(judge, record,
 				      REASON_NO_LEASE);
 	/* Another name beside the lease's own DHCID is an edit by hand. */
 	if (identifies(judge, &record->dhcid, lease, &lease->name) ||
-	    has_dhcid(judge, lease->name, &record->dhcid))
+	    !targets_is_empty(find_dhcid(judge, lease->name, &record->dhcid)))
 		return REASON_UNKNOWN;
-	if (is_wanted && find_obstacle(judge, lease) == REASON_CORRECT &&
-	    supersedes(judge, lease, record))
+	has_other_name =
+	    is_wanted && find_obstacle(judge, lease) == REASON_CORRECT;
+	if (has_other_name && supersedes(judge, lease, record))
 		return REASON_REASSIGNED;
 	/*
 	 * Keep the record from --force too, if the lease may be its owner's.
-	 * Suppose that the leases were imported without names, and perhaps
+	 * Suppose that the leases were imported without full names, and perhaps
 	 * without client identifiers: the records are still in use.
 	 * Test: test_rules, "imported without its name".
 	 */
-	if (is_owner ||
-	    (!is_wanted && lease_lacks_identifier(lease, &record->dhcid)))
+	if (!has_other_name &&
+	    (is_owner || lease_lacks_identifier(lease, &record->dhcid)))
 		return REASON_UNKNOWN;
 	return judge_without_proof(judge, record, REASON_OTHER_LEASE);
 }
@@ -340,6 +333,8 @@ judge_on_targets(struct judge *judge, const struct node *node,
 		report(judge, &finding);
 		if (finding_is_obsolete(&finding, judge->is_forced))
 			targets_add(&record->obsolete, t);
+		else
+			record->is_unleased = true;
 	}
 	return is_judged;
 }
@@ -468,46 +463,105 @@ owns(struct judge *judge, const struct lease *lease, const struct node *node,
 	       identifies(judge, &dhcid, lease, &lease->name);
 }
 
-/* Returns whether the address at a lease's name is the one from before its
- * reservation. Kea sends no update if only an IPv4 address changes. */
+/* Returns whether the reverse name of a lease shows that some target has not
+ * got its update. An alias shows nothing (RFC 2317 4). */
 static bool
-has_previous_address(struct judge *judge, const struct lease *lease,
-    const struct node *node, size_t target)
+lacks_update(const struct judge *judge, const struct lease *lease,
+    const struct dhcid *dhcid)
 {
-	const struct snapshot_record *record =
-	    snapshot_sole(node->records, target, TYPE_A);
-	const struct lease_scope *subnet = lease->scope;
-	struct lease_list holders;
-	struct dhcid dhcid;
-	struct finding old;
+	struct node node = find_node(judge, reverse_name(&lease->address));
+	target_set updated = find_dhcid(judge, node.name, dhcid);
+	size_t t;
+
+	if (!lease->wants_ptr)
+		return false;
+	TARGETS_FOREACH (t, targets_without(node.targets, updated)) {
+		if (snapshot_count(node.records, t, TYPE_CNAME) == 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns whether a lease with this DHCID is known to be newer than any use of
+ * another address under its name. */
+static bool
+is_newer_than(struct judge *judge, const struct lease *lease,
+    const struct dhcid *dhcid, const struct addr *address)
+{
+	struct lease_list others = lease_find(&judge->leases, address);
 	size_t i;
 
-	/* A subnet precedes its pools. */
-	while (subnet->is_pool)
-		subnet--;
-	if (record == NULL || !read_record(node, record, &old) ||
-	    !lease_scope_contains(subnet, &old.address))
+	/* Wait for a renewal, since the lease file may be from a backup. */
+	if (lease->predates_start)
 		return false;
-	if (!owns(judge, lease, node, target) ||
-	    !lease_is_reserved(&judge->config, lease))
-		return false;
-	/* Another DHCP server may have leased that address to the host. */
-	holders = lease_find(&judge->leases, &old.address);
-	for (i = 0; i < holders.count; i++) {
-		if (name_eq(&holders.leases[i].name, &lease->name))
+	/* Any other address may be leased from another DHCP server. */
+	if (others.count == 0)
+		return lease_is_in_pool(&judge->config, address) ||
+		       lease_scope_contains(lease->scope, address);
+	for (i = 0; i < others.count; i++) {
+		const struct lease *other = &others.leases[i];
+		bool is_predecessor =
+		    other->renewed_s < lease->renewed_s &&
+		    identifies(judge, dhcid, other, &lease->name);
+
+		if (name_eq(&other->name, &lease->name) && !is_predecessor)
 			return false;
 	}
-	/*
-	 * Require a sign that Kea wrote the address. Suppose that the operator
-	 * has pointed the name of a reserved host at another machine.
-	 * Test: test_rules, "reserved, and edited by hand".
-	 */
-	(void)read_dhcid(node, target, &dhcid);
-	if (has_dhcid(judge, reverse_name(&lease->address), &dhcid))
-		return false;
-	if (!has_reverse_zone(judge, lease))
-		return lease_is_in_pool(&judge->config, &old.address);
-	return has_dhcid(judge, reverse_name(&old.address), &dhcid);
+	return true;
+}
+
+/*
+ * Returns whether a lease may replace an address record at its name. Kea must
+ * have written it for the same client, and the lease's update must have been
+ * lost or never sent. Kea sends none if only an IPv4 address changes.
+ */
+static bool
+is_previous_address(struct judge *judge, const struct lease *lease,
+    const struct node *node, const struct snapshot_record *record)
+{
+	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
+	struct finding old;
+
+	return read_record(node, record, &old) &&
+	       is_registered(judge, &old.address, dhcid) &&
+	       lacks_update(judge, lease, &dhcid) &&
+	       is_newer_than(judge, lease, &dhcid, &old.address);
+}
+
+/* Returns the reason for a lease whose name has another address of its type.
+ * sole is that record, or NULL if there are several. */
+static enum finding_reason
+judge_other_address(struct judge *judge, const struct lease *lease,
+    const struct node *node, const struct snapshot_record *sole)
+{
+	if (sole == NULL)
+		return REASON_OTHER_ADDRESS;
+	if (is_previous_address(judge, lease, node, sole))
+		return REASON_PREVIOUS_ADDRESS;
+	return sole->is_unleased ? REASON_BLOCKED_NAME : REASON_OTHER_ADDRESS;
+}
+
+static bool
+has_unleased(const struct node *node, size_t target, uint16_t type)
+{
+	const struct snapshot_record *record =
+	    snapshot_sole(node->records, target, type);
+
+	return record != NULL && record->is_unleased;
+}
+
+/* Returns the reason for a lease whose name has another client's DHCID. It is
+ * blocked if only unleased records keep that DHCID there. */
+static enum finding_reason
+judge_other_client(const struct node *node, size_t target)
+{
+	size_t nrecords = snapshot_count(node->records, target, TYPE_ANY);
+	size_t nunleased = (size_t)has_unleased(node, target, TYPE_A) +
+			   (size_t)has_unleased(node, target, TYPE_AAAA);
+
+	if (nunleased > 0 && nrecords == nunleased + 1)
+		return REASON_BLOCKED_NAME;
+	return REASON_OTHER_CLIENT;
 }
 
 /* Sets the reason of a claim, unless it is already taken or skipped. */
@@ -542,12 +596,11 @@ check_forward(struct judge *judge, struct claim *claim)
 			set_reason(claim, REASON_STATIC_NAME);
 		else if (lease->scope->needs_own_dhcid &&
 			 !owns(judge, lease, &node, t))
-			set_reason(claim, REASON_OTHER_CLIENT);
+			set_reason(claim, judge_other_client(&node, t));
 		else if (has_other)
 			set_reason(claim,
-			    has_previous_address(judge, lease, &node, t)
-				? REASON_RESERVED
-				: REASON_OTHER_ADDRESS);
+			    judge_other_address(judge, lease, &node,
+				snapshot_sole(node.records, t, wanted.type)));
 	}
 }
 
@@ -571,8 +624,10 @@ check_reverse(struct judge *judge, struct claim *claim)
 		if (snapshot_count(node.records, t, TYPE_CNAME) > 0)
 			continue;
 		claim->lacks_ptr |= !has_own;
-		if (snapshot_count(node.records, t, TYPE_PTR) >
-		    (has_own ? 1 : 0))
+		if (has_unleased(&node, t, TYPE_PTR))
+			set_reason(claim, REASON_BLOCKED_PTR);
+		else if (snapshot_count(node.records, t, TYPE_PTR) >
+			 (has_own ? 1 : 0))
 			set_reason(claim, REASON_OTHER_PTR);
 	}
 }
@@ -618,7 +673,8 @@ resolve_rivals(struct judge *judge, struct claim *claim,
 	const struct lease *lease = claim->lease;
 	bool can_have_name =
 	    finding_verdict(claim->reason) == VERDICT_MISSING ||
-	    claim->reason == REASON_OTHER_PTR;
+	    claim->reason == REASON_OTHER_PTR ||
+	    claim->reason == REASON_BLOCKED_PTR;
 
 	if (!lease->wants_address || !can_have_name)
 		return;
@@ -709,7 +765,6 @@ judge_free(struct judge *judge)
 	free(judge->found.findings);
 	free(judge->leases.leases);
 	free(judge->config.scopes);
-	free(judge->config.reservations);
 	free(judge->zones.names);
 	free(judge->by_name);
 }

@@ -222,27 +222,6 @@ add_scope(struct kea_server *server, struct lease_scope scope,
 	return true;
 }
 
-static bool
-add_reservations(struct kea_server *server, const json_t *object,
-    struct lease_config *config)
-{
-	json_t *hosts = json_object_get(object, "reservations"), *host;
-	struct addr address, *grown;
-	size_t i;
-
-	json_array_foreach (hosts, i, host) {
-		if (!addr_parse_bare(get_text(host, "ip-address"), &address))
-			continue;
-		grown = array_grow(config->reservations, config->nreservations,
-		    sizeof(*grown));
-		if (grown == NULL)
-			return kea_json_fail(server, "out of memory");
-		config->reservations = grown;
-		config->reservations[config->nreservations++] = address;
-	}
-	return true;
-}
-
 /* Adds the subnets of the global scope, or of a shared network. */
 static bool
 add_subnets(struct kea_server *server, const json_t *network,
@@ -258,8 +237,7 @@ add_subnets(struct kea_server *server, const json_t *network,
 		scope.subnet_id =
 		    (uint32_t)json_integer_value(json_object_get(subnet, "id"));
 		if (!add_scope(server, scope, get_text(subnet, "subnet"),
-			config) ||
-		    !add_reservations(server, subnet, config))
+			config))
 			return false;
 		scope.is_pool = true;
 		json_array_foreach (json_object_get(subnet, "pools"), k, pool) {
@@ -296,8 +274,7 @@ add_config(struct kea_server *server, const json_t *arguments,
 			config))
 			return false;
 	}
-	if (!add_subnets(server, global, scope, config) ||
-	    !add_reservations(server, global, config))
+	if (!add_subnets(server, global, scope, config))
 		return false;
 	server->sends_updates = false;
 	for (i = first_scope; is_enabled && i < config->nscopes; i++)

@@ -66,18 +66,6 @@ lease_is_in_pool(const struct lease_config *config, const struct addr *address)
 }
 
 bool
-lease_is_reserved(const struct lease_config *config, const struct lease *lease)
-{
-	size_t i;
-
-	for (i = 0; i < config->nreservations; i++) {
-		if (addr_cmp(&config->reservations[i], &lease->address) == 0)
-			return true;
-	}
-	return !lease->scope->is_pool;
-}
-
-bool
 lease_has_valid_name(const struct lease *lease)
 {
 	const uint8_t *label = lease->name.data;

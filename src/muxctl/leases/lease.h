@@ -33,8 +33,6 @@ struct lease_scope {
 struct lease_config {
 	struct lease_scope *scopes; /* each subnet is followed by its pools */
 	size_t nscopes;
-	struct addr *reservations; /* IPv4; none from a host database */
-	size_t nreservations;
 };
 
 /* What a lease says about the records of its address. */
@@ -81,9 +79,6 @@ bool lease_scope_contains(const struct lease_scope *scope,
 /* Returns whether address is in a pool that sends updates. */
 bool lease_is_in_pool(const struct lease_config *config,
     const struct addr *address);
-/* Returns whether an active lease is for a reserved address. */
-bool lease_is_reserved(const struct lease_config *config,
-    const struct lease *lease);
 /* Returns whether the lease has a valid host name with a domain (RFC 1123 2.1).
  * BIND refuses an address record at any other name. */
 bool lease_has_valid_name(const struct lease *lease);

@@ -11,6 +11,7 @@ struct snapshot_record {
 	uint8_t *owner, *rdata; /* one allocation */
 	size_t owner_len, rdata_len;
 	uint16_t type;
+	bool is_unleased; /* it was reported, but is not obsolete */
 	target_set targets; /* that have the record */
 	target_set obsolete; /* subset: a repair deletes it there */
 };

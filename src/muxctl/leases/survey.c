@@ -84,7 +84,7 @@ read_leases(struct survey *survey)
 	struct judge *judge = &survey->judge;
 
 	judge->leases.count = 0;
-	judge->config.nscopes = judge->config.nreservations = 0;
+	judge->config.nscopes = 0;
 	/* Complete the configuration first, since the leases point into it. */
 	for (server = survey->servers; server < end; server++) {
 		if (!kea_control_read_config(server, &judge->config))

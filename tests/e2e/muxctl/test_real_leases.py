@@ -22,14 +22,17 @@ import mux
 import needs
 from client import TIMEOUT_S
 from daemon_util import suspended, wait_for
-from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, hook, mac,
-                       records)
+from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, hook,
+                       next_second, records)
 from namespace import free_port
-from servers import FORWARD, HOST, REVERSE4, REVERSE6, kea_version, random_key
+from servers import (FORWARD, HOST, REVERSE4, REVERSE6, ZONES, kea_version,
+                     random_key)
 from sync_rig import CHILD, KINDS, dhcid, eventually
 
 D2_QUEUE = 1024  # requests
 STATE_RECLAIMED = 2
+BLOCKED = 4  # an exit status
+UPTIME_ERROR_S = 5  # a lease of this age is known to predate a start
 LOST = {"stale gone 100", "missing new 102"}  # by lose_updates()
 
 
@@ -47,6 +50,19 @@ def listed(output):
 def addresses(server, label):
     return {line.split()[3] for line in server.axfr()
             if re.match(rf"{label}\.\S+ \d+ A+ ", line)}
+
+
+def assert_address(dhcp, label, *expected):
+    dhcp.wait_equal()
+    assert addresses(dhcp.rig.servers[0], label) == set(expected)
+
+
+def point(dhcp, label, number):
+    """An edit by hand, which leaves the DHCID at the name."""
+    dhcp.wait_equal()
+    dhcp.edit(f"delete {label} A",
+              f"add {label} 60 A {dhcp.kea.address(number)}")
+    dhcp.daemon.wait()
 
 
 def lose_updates(dhcp):
@@ -132,16 +148,70 @@ def test_new_reservation(dhcp, number):
     """Kea sends no update, so even the control keeps the old address."""
     kea = dhcp.kea
     kea.join("printer", 100)
-    with kea.stopped():
-        kea.subnets[0]["reservations"] = [{
-            "hw-address": mac("printer").hex(":"),
-            "ip-address": kea.address(number)}]
+    kea.reserve("printer", number)
     kea.join("printer", number)
     assert addresses(dhcp.rig.control, "printer") == {kea.address(100)}
     assert listed(dhcp.repair()) == {f"missing printer {number}",
                                      "unleased printer 100"}
     for server in dhcp.rig.servers:
         assert addresses(server, "printer") == {kea.address(number)}
+
+
+def test_hosts_move_during_an_outage(dhcp):
+    four, six = dhcp.kea, dhcp.add_kea(Kea6)
+    four.join("roamer", 100)
+    for kea in four, six:
+        kea.join("dual", 101)
+    next_second()
+    with dhcp.outage():
+        four.join("roamer", 160)
+        for kea in four, six:
+            kea.release("dual", 101)
+            kea.lease("del", 101)  # as Kea 2.2 does at once
+            kea.join("dual", 102)
+    dhcp.repair()
+    assert_address(dhcp, "roamer", four.address(160))
+    assert_address(dhcp, "dual", four.address(102), six.address(102))
+    dhcp.assert_no_repair()
+
+
+def test_dual_stack_with_two_identifiers(rig):
+    """The name has the DHCID of the IPv6 lease when the IPv4 lease ends."""
+    has_modes = kea_version() >= (2, 6)
+    dhcp = DhcpSite(rig, keys=[KEA_GROUP | {"leases_only": has_modes}])
+    for kea in dhcp.kea, dhcp.add_kea(Kea6):
+        with kea.stopped():
+            kea.conf |= (
+                {"ddns-conflict-resolution-mode": "check-exists-with-dhcid"}
+                if has_modes else {"ddns-use-conflict-resolution": False})
+        kea.join("pc", 100)
+    with dhcp.outage():
+        dhcp.kea.expire(100)
+    assert listed(dhcp.repair()) == {"stale pc 100"}
+    assert_address(dhcp, "pc", dhcp.keas[1].address(100))
+
+
+def test_blocked_hosts_are_reported_until_the_advice_is_followed(dhcp):
+    kea = dhcp.kea
+    kea.join("pc", 100)
+    with dhcp.outage():
+        kea.expire(100)
+        kea.join("next", 100)
+        kea.join("heir", 101, b"pc")
+    next_second(UPTIME_ERROR_S)
+    with kea.stopped():
+        pass  # the leases might now be from a backup
+    output = dhcp.assert_no_repair(status=BLOCKED)
+    assert listed(output) == {"unleased pc 100", "taken pc 101",
+                              "taken next 100"}
+    assert "unleased address; delete that" in output
+    assert "unleased PTR record; delete that" in output
+    for server in dhcp.rig.servers:
+        server.edit("delete pc A")
+        server.edit("delete 100 PTR", zone=REVERSE4)
+    dhcp.daemon.wait()
+    dhcp.repair()
+    dhcp.assert_like_control()
 
 
 def test_plain_fan_out_with_a_server_that_was_down(rig):
@@ -228,7 +298,8 @@ def test_outage_of_ten_minutes(rig):
     assert records(rig.servers[0]) != records(rig.control)
     if kea_version() > (2, 2):
         # Kea knows only the last client of an address (CLIENTS 1.4).
-        remaining = listed(dhcp.repair().partition("After the repair")[2])
+        remaining = listed(
+            dhcp.repair(status=None).partition("After the repair")[2])
         assert all(counts[int(line.split()[2])] > 1 for line in remaining
                    if line.startswith("unleased"))
     dhcp.repair("--force")
@@ -447,6 +518,77 @@ def test_moved_laptop_and_edits_by_hand(dhcp):
         "taken www 105", "taken new 110"}
 
 
+@pytest.mark.parametrize("number", [20, 120], ids=["outside", "in-pool"])
+def test_name_that_points_at_a_successor_outlives_its_lease(dhcp, number):
+    kea = dhcp.kea
+    kea.reserve("successor", number)
+    kea.join("retired", 100)
+    kea.join("successor", number)
+    point(dhcp, "retired", number)
+    kea.expire(100)
+    dhcp.repair()
+    kea.join("thief", 101, b"retired")
+    assert_address(dhcp, "retired", kea.address(number))
+
+
+def test_names_that_point_at_a_host_in_a_pool(dhcp):
+    """Their own leases have no DHCID at the reverse name; dhcpd writes none."""
+    for number, client in enumerate(("deleted", "dhcpd", "host"), 100):
+        dhcp.kea.join(client, number)
+    for label in "deleted", "dhcpd":
+        point(dhcp, label, 102)
+    dhcp.edit("delete 100", "delete 101 DHCID", zone=REVERSE4)
+    dhcp.daemon.wait()
+    dhcp.assert_no_repair(status=BLOCKED)
+
+
+def test_old_name_that_points_at_its_renamed_host(dhcp):
+    dhcp.kea.join("retired", 100)
+    point(dhcp, "retired", 160)
+    dhcp.kea.join("retired", 160, b"new")
+    dhcp.assert_no_repair(status=BLOCKED)
+
+
+@pytest.mark.parametrize("aliases", [(100, 160), (100,)], ids=["both", "one"])
+def test_host_on_two_vlans_with_aliases_does_not_flap(rig, aliases):
+    """Kea cannot leave a DHCID at the aliases of RFC 2317."""
+    dhcp = DhcpSite(rig, "bind", "knot")
+    dhcp.edit(*(f"add {number} 60 CNAME {number}.rev.example.net."
+                for number in aliases), zone=REVERSE4)
+    dhcp.daemon.wait()
+    for number in 100, 160:
+        dhcp.kea.join("server", number)
+    for number in 100, 160:
+        next_second()
+        dhcp.kea.join("server", number)
+        dhcp.assert_no_repair()
+
+
+@pytest.mark.parametrize("domain", [FORWARD, CHILD], ids=["own", "chosen"])
+def test_two_sites_with_the_same_addresses(rig, domain):
+    """They share the reverse zone. A client can choose the other's domain."""
+    dhcp = DhcpSite(rig, keys=[KEA_GROUP | {"zones": [*ZONES, CHILD]}])
+    branch = dhcp.add_kea(Kea4)
+    with branch.stopped():
+        branch.conf["ddns-qualifying-suffix"] = CHILD
+    branch.join("theirs", 100)
+    dhcp.kea.insert("ours", 100, f"ours.{domain}")
+    for kea in (dhcp.kea, branch) if domain == FORWARD else (dhcp.kea,):
+        dhcp.keas = [kea]
+        dhcp.repair()
+    dhcp.wait_equal()
+    assert {line.split()[0] for line in records(rig.servers[0])
+            if line.endswith(f" A {branch.address(100)}")} == {
+        f"ours.{domain}", f"theirs.{CHILD}"}
+
+
+def test_import_without_domain_and_identifier(dhcp):
+    dhcp.kea.join("pc7", 100)
+    dhcp.kea.lease("del", 100)
+    dhcp.kea.insert("pc7", 100, "pc7")
+    assert listed(dhcp.assert_no_repair("--force")) == {"skipped pc7 100"}
+
+
 def test_lost_lease_file_and_import_without_names(dhcp):
     for kea in dhcp.kea, dhcp.add_kea(Kea6):
         kea.join("dual-lost", 100)
@@ -455,24 +597,29 @@ def test_lost_lease_file_and_import_without_names(dhcp):
             kea.lease_file.unlink()
         kea.insert("dual-imported", 101)
         kea.join("rival", 102, b"dual-lost")
-    assert listed(dhcp.assert_no_repair()) == {"unleased dual-lost 100",
-                                               "taken dual-lost 102"}
+    output = dhcp.assert_no_repair(status=BLOCKED)
+    assert listed(output) == {"unleased dual-lost 100", "taken dual-lost 102"}
+    assert "force" not in output  # which deletes the running hosts
     dhcp.repair("--force")
     for server in dhcp.rig.servers:
         assert len(addresses(server, "dual-imported")) == 2
 
 
-def test_restored_lease_does_not_displace_its_successor(dhcp):
+def test_restored_leases_displace_no_host_and_move_no_name(dhcp):
     kea = dhcp.kea
     kea.join("previous", 100)
-    backup, copied_s = kea.lease_file.read_bytes(), time.time()
-    kea.expire(100)
+    kea.join("moved", 101)
+    backup = kea.lease_file.read_bytes()
+    for number in 100, 101:
+        kea.expire(number)
     kea.join("current", 100)
-    wait_for(lambda: time.time() > copied_s + 5, "the uptime is not exact")
+    kea.join("moved", 160)
+    next_second(UPTIME_ERROR_S)
     with kea.stopped():
         kea.lease_file.write_bytes(backup)
-    assert listed(dhcp.assert_no_repair()) == {"unleased current 100",
-                                               "taken previous 100"}
+    assert listed(dhcp.assert_no_repair(status=BLOCKED)) == {
+        "unleased current 100", "taken previous 100", "unleased moved 160",
+        "taken moved 101"}
 
 
 def test_leases_that_were_reclaimed_early_have_not_ended(dhcp, shim):
@@ -524,8 +671,7 @@ def test_standby_with_an_old_lease_file(dhcp, state, delay_ms, status):
     primary.join("previous", 101)
     primary.expire(100)
     standby.lease_file.write_bytes(primary.lease_file.read_bytes())
-    copied_s = time.time()
-    wait_for(lambda: time.time() > copied_s + 1, "Kea counts whole seconds")
+    next_second()
     primary.expire(101)
     primary.join("returned", 100)
     primary.join("current", 101)

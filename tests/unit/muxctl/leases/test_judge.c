@@ -2,7 +2,9 @@
 /*
  * In the rows, "pc" is pc.example.org, ".9" is 192.0.2.9, and "::a1" is
  * 2001:db8::a1. An address as an owner stands for its reverse name. A client
- * whose name begins with "mac" has only a hardware address.
+ * whose name begins with "mac" has only a hardware address. The DHCID "pc=x" is
+ * that of the client x under the name pc. Clients may share a name in
+ * 10.0.0.0/23, of which only 10.0.1.0/24 has a reverse zone.
  */
 #include "muxctl/leases/judge.h"
 
@@ -20,6 +22,13 @@
 #define FORWARD "pc A .100; pc DHCID pc"
 #define REVERSE ".100 PTR pc; .100 DHCID pc"
 #define REGISTERED FORWARD "; " REVERSE
+#define BRANCH \
+	"pc.lab A .100; pc.lab DHCID pc.lab; .100 PTR pc.lab; " \
+	".100 DHCID pc.lab"
+/* The name has the DHCID of the host's other address family. */
+#define SHARED \
+	"pc A 10.0.1.1; pc DHCID pc=x; 10.0.1.1 PTR pc; 10.0.1.1 DHCID pc"
+#define RESERVED "pc A .9; pc DHCID pc; .9 PTR pc; .9 DHCID pc"
 
 static const struct row {
 	const char *name;
@@ -64,8 +73,30 @@ static const struct row {
     {"reassigned", REGISTERED, ".100 tv",
 	.found = "pc .100 A* reassigned; pc .100 PTR* reassigned; "
 		 "tv .100 A absent; tv .100 PTR absent"},
-    {"renamed", FORWARD, ".100 tv =pc no-ptr",
-	.found = "pc .100 A* reassigned; tv .100 A absent"},
+    {"reassigned, and the PTR is written",
+	FORWARD "; .100 PTR tv; .100 DHCID tv", ".100 tv",
+	.found = "pc .100 A other-lease; tv .100 A absent"},
+    {"reassigned, without a reverse zone", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.1 tv no-ptr",
+	.found = "pc 10.0.0.1 A other-lease; tv 10.0.0.1 A absent"},
+    {"renamed into another zone", BRANCH, ".100 tv =pc.lab",
+	.found = "pc.lab .100 A* reassigned; pc.lab .100 PTR* reassigned; "
+		 "tv .100 A absent; tv .100 PTR absent"},
+    {"renamed, and edited", FORWARD "; .100 PTR tv; .100 DHCID tv=pc",
+	".100 tv =pc", .found = "pc .100 A other-lease; tv .100 A absent"},
+    {"shared name, ended", SHARED, "10.0.1.1 pc ended",
+	.found = "pc 10.0.1.1 A* ended; pc 10.0.1.1 PTR* ended"},
+    {"shared name, another client has ended", SHARED, "10.0.1.1 tv ended",
+	.found = "", .nunjudged = 2},
+    {"shared name, renamed", SHARED, "10.0.1.1 tv =pc no-ptr",
+	.found = "pc 10.0.1.1 A* reassigned; tv 10.0.1.1 A absent",
+	.nunjudged = 1},
+    {"a PTR gives no right to a name", FORWARD "; .100 PTR pc; .100 DHCID pc=x",
+	".100 x ended", .found = "pc .100 PTR* ended; pc .100 A no-lease"},
+    {"lease without a subnet", "pc A 10.9.9.9; pc DHCID pc",
+	"10.9.9.9 tv undecided", .found = "", .nunjudged = 1},
+    {"imported without its domain", REGISTERED, ".100 pc. =mac",
+	.found = "pc. .100 A invalid; pc. .100 PTR invalid", .nunjudged = 2},
     {"imported without its name", REGISTERED, ".100 x =pc no-address no-ptr",
 	.found = "", .nunjudged = 2},
     {"imported without its identifier", FORWARD, ".100 mac no-address no-ptr",
@@ -89,41 +120,35 @@ static const struct row {
 	.found = "a.test. .100 PTR absent; pc .100 PTR* reassigned"},
     {"lease in an unlisted zone", FORWARD "; .100 PTR tv", ".100 tv unlisted",
 	.found = "pc .100 A other-lease; tv .100 A unlisted"},
-    {"same address at another site", "pc.lab A .100; pc.lab DHCID pc.lab",
-	".100 tv.lab no-ptr",
-	.found = "pc.lab .100 A other-lease; tv.lab .100 A absent"},
+    {"same address at another site", BRANCH, ".100 tv.lab no-ptr",
+	.found = "pc.lab .100 A other-lease; pc.lab .100 PTR other-lease; "
+		 "tv.lab .100 A absent"},
     {"PTR of a host in another zone", ".100 PTR a.test.; .100 DHCID a.test.",
 	".100 tv no-address",
 	.found = "a.test. .100 PTR* reassigned; tv .100 PTR absent"},
-    {"subnet without a suffix", "pc A 10.0.0.1; pc DHCID pc",
-	"10.0.0.1 tv no-ptr",
-	.found = "pc 10.0.0.1 A* reassigned; tv 10.0.0.1 A absent"},
+    {"subnet without a suffix",
+	"pc A 10.0.1.1; pc DHCID pc; 10.0.1.1 PTR pc; 10.0.1.1 DHCID pc",
+	"10.0.1.1 tv no-ptr",
+	.found = "pc 10.0.1.1 A* reassigned; tv 10.0.1.1 A absent",
+	.nunjudged = 1},
     {"restored lease", REVERSE, ".100 tv old no-address",
-	.found = "pc .100 PTR other-lease; tv .100 PTR other-ptr"},
-    {"old lease that DNS confirms", FORWARD "; .100 PTR tv; .100 DHCID tv",
-	".100 tv old", .found = "pc .100 A* reassigned; tv .100 A absent"},
-    {"pointed at another host by hand", FORWARD "; .101 PTR pc; .101 DHCID pc",
+	.found = "pc .100 PTR other-lease; tv .100 PTR blocked-ptr"},
+    {"old lease that one target confirms",
+	".100 PTR tv @0; .100 DHCID tv @0; .100 PTR pc @1; .100 DHCID pc @1",
+	".100 tv old no-address",
+	.found = "pc .100 PTR* reassigned; tv .100 PTR absent"},
+    {"pointed at a successor", "pc A .9; pc DHCID pc; .9 PTR tv; .9 DHCID tv",
+	".100 pc ended; .9 tv", .found = "tv .9 A absent", .nunjudged = 1},
+    {"pointed at a host in a pool", FORWARD "; .101 PTR pc; .101 DHCID pc",
 	".101 pc; .100 tv no-ptr",
-	.found =
-	    "pc .100 A other-lease; pc .101 A other-address; tv .100 A absent"},
-    {"pointed there, without PTR records", FORWARD,
-	".101 pc no-ptr; .100 tv no-ptr",
-	.found =
-	    "pc .100 A other-lease; pc .101 A other-address; tv .100 A absent"},
+	.found = "pc .100 A other-lease; pc .101 A blocked; tv .100 A absent"},
+    {"the same, with a PTR from dhcpd", FORWARD "; .101 PTR pc",
+	".101 pc; .100 tv no-ptr",
+	.found = "pc .100 A other-lease; pc .101 A blocked; tv .100 A absent"},
     {"Kea wrote both addresses", REGISTERED "; .101 PTR pc; .101 DHCID pc",
 	".101 pc; .100 tv no-ptr",
 	.found = "pc .100 A* reassigned; pc .100 PTR other-lease; "
 		 "pc .101 A absent; tv .100 A absent"},
-    {"its new lease was never registered", FORWARD, ".101 pc; .100 tv no-ptr",
-	.found = "pc .100 A* reassigned; pc .101 A absent; pc .101 PTR absent; "
-		 "tv .100 A absent"},
-    {"its client has a lease under another name", FORWARD "; .101 DHCID pc",
-	".100 tv no-ptr; .101 tw no-address",
-	.found = ".101 - DHCID lone; pc .100 A* reassigned; "
-		 "tv .100 A absent; tw .101 PTR absent"},
-    {"another client wants its name", FORWARD,
-	".101 pc =x no-ptr; .100 tv no-ptr",
-	.found = "pc .100 A* reassigned; pc .101 A absent; tv .100 A absent"},
     {"PTR edited, and a new identifier", FORWARD "; .100 PTR tv; .100 DHCID pc",
 	".100 pc =x", .found = "pc .100 PTR other-client", .nunjudged = 1},
     {"PTR edited, and no forward name", ".100 PTR tv; .100 DHCID pc",
@@ -183,10 +208,18 @@ static const struct row {
 	.found = "pc 10.0.0.1 A other-address"},
     {"name changes hands", FORWARD, ".100 pc ended; .101 pc =tv no-ptr",
 	.found = "pc .100 A* ended; pc .101 A absent"},
-    {"name of an unleased record", REGISTERED, ".101 pc no-ptr",
-	.found = "pc .100 A no-lease; pc .100 PTR no-lease; pc .101 A "
-		 "other-address"},
-    {"the same, forced", FORWARD, ".101 pc =tv no-ptr",
+    {"name of an unleased record", FORWARD, ".101 pc =tv no-ptr",
+	.found = "pc .100 A no-lease; pc .101 A blocked"},
+    {"the same in both families", FORWARD "; pc AAAA ::b1",
+	".101 pc =tv no-ptr",
+	.found =
+	    "pc .100 A no-lease; pc .101 A blocked; pc ::b1 AAAA no-lease"},
+    {"its other address is leased", FORWARD "; pc AAAA ::a1",
+	"::a1 pc no-ptr; .101 pc =tv no-ptr",
+	.found = "pc .100 A no-lease; pc .101 A other-client"},
+    {"only a DHCID is in the way", "pc DHCID short", ".101 pc no-ptr",
+	.found = "pc .101 A other-client"},
+    {"name of an unleased record, forced", FORWARD, ".101 pc =tv no-ptr",
 	.found = "pc .100 A* no-lease; pc .101 A absent", .is_forced = true},
     {"leading hyphen", "", ".100 -a no-ptr", .found = "-a .100 A invalid"},
     {"trailing hyphen", "", ".100 a- no-ptr", .found = "a- .100 A invalid"},
@@ -201,36 +234,58 @@ static const struct row {
     {"invalid, but registered", "a- A .100; a- DHCID a-", ".100 a- no-ptr",
 	.found = ""},
 
-    /* Reservations */
-    {"reserved", REGISTERED, ".9 pc",
-	.found = "pc .9 A reserved; pc .9 PTR reserved; pc .100 A no-lease; "
-		 "pc .100 PTR no-lease"},
-    {"reserved, but a second server has leased the old address", REGISTERED,
-	".9 pc no-ptr; .100 pc", .found = "pc .9 A other-address"},
-    {"reserved within the pool", "pc A .9; pc DHCID pc; .9 PTR pc; .9 DHCID pc",
-	".150 pc", .found = "pc .150 A reserved; pc .150 PTR reserved",
+    /* Previous addresses */
+    {"moved", REGISTERED, ".100 pc; .101 pc",
+	.found = "pc .101 A previous; pc .101 PTR previous"},
+    {"moved, IPv6", "pc AAAA ::a1; pc DHCID pc; ::a1 PTR pc; ::a1 DHCID pc",
+	"::a1 pc; ::a2 pc",
+	.found = "pc ::a2 AAAA previous; pc ::a2 PTR previous"},
+    {"moved, with a shared name", SHARED, "10.0.1.1 pc; 10.0.1.2 pc",
+	.found = "pc 10.0.1.2 A previous; pc 10.0.1.2 PTR previous"},
+    {"moved, and the old lease is forgotten", REGISTERED, "10.0.1.1 pc",
+	.found = "pc 10.0.1.1 A previous; pc 10.0.1.1 PTR previous; "
+		 "pc .100 A no-lease; pc .100 PTR no-lease"},
+    {"moved, and another client has the old address", RESERVED,
+	".101 pc; .9 tv no-address no-ptr",
+	.found = "pc .101 A previous; pc .101 PTR previous", .nunjudged = 2},
+    {"that client has the same name", REGISTERED, ".100 pc =x; .101 pc",
+	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"moved on one target",
+	REVERSE "; pc DHCID pc; pc A .100 @0; pc A .101 @1; "
+		".101 PTR pc @1; .101 DHCID pc @1",
+	".100 pc; .101 pc",
+	.found = "pc .100 A other-address; pc .101 A previous; pc .101 PTR "
+		 "previous"},
+    {"moved back", REGISTERED, ".101 pc; .100 pc",
+	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"both renewed at once", REGISTERED, ".100 pc; .101 pc same-second",
+	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"moved, and edited back", REGISTERED "; .101 PTR pc; .101 DHCID pc",
+	".100 pc; .101 pc", .found = "pc .101 A other-address"},
+    {"moved, by a restored lease", REGISTERED, ".101 pc old",
+	.found = "pc .100 A no-lease; pc .100 PTR no-lease; pc .101 A blocked; "
+		 "pc .101 PTR blocked"},
+    {"moved to an alias", REGISTERED "; .101 CNAME tv", ".100 pc; .101 pc",
+	.found = "pc .101 A other-address"},
+    {"moved from an alias", FORWARD "; .100 CNAME tv", ".100 pc; .101 pc",
+	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"moved, and wants no PTR", REGISTERED, ".100 pc; .101 pc no-ptr",
+	.found = "pc .101 A other-address"},
+    {"moved out of the reverse zones", REGISTERED, ".100 pc; 10.0.0.1 pc",
+	.found = "pc 10.0.0.1 A other-address"},
+    {"moved, with two addresses", REGISTERED "; pc A .9", ".100 pc; .101 pc",
+	.found = "pc .101 A other-address; pc .101 PTR other-address",
 	.nunjudged = 2},
-    {"reserved, without PTR records", FORWARD, ".9 pc no-ptr",
-	.found = "pc .9 A reserved; pc .100 A no-lease"},
-    {"reserved, without a reverse zone", "pc A 10.0.0.1; pc DHCID pc",
-	"10.0.0.200 pc",
-	.found = "pc 10.0.0.1 A no-lease; pc 10.0.0.200 A reserved"},
-    {"reserved for another client", "pc A 10.0.0.1; pc DHCID pc",
-	"10.0.0.200 pc =tv",
-	.found = "pc 10.0.0.1 A no-lease; pc 10.0.0.200 A other-address"},
+    {"address from another server", RESERVED, ".101 pc",
+	.found = "pc .101 A other-address; pc .101 PTR other-address",
+	.nunjudged = 2},
+    {"changed reservation", RESERVED, ".8 pc",
+	.found = "pc .8 A previous; pc .8 PTR previous", .nunjudged = 2},
     {"reserved, and edited by hand", FORWARD, ".9 pc",
-	.found = "pc .9 A other-address; pc .9 PTR other-address; pc .100 A "
-		 "no-lease"},
-    {"the same, without PTR records", "pc A .8; pc DHCID pc", ".9 pc no-ptr",
-	.found = "pc .9 A other-address", .nunjudged = 1},
-    {"reserved, and edited back", REGISTERED "; .9 PTR pc; .9 DHCID pc",
-	".9 pc",
-	.found =
-	    "pc .9 A other-address; pc .100 A no-lease; pc .100 PTR no-lease"},
-    {"reserved, with two addresses", FORWARD "; pc A .101", ".9 pc no-ptr",
-	.found = "pc .9 A other-address", .nunjudged = 2},
-    {"reserved, but now in another subnet", FORWARD, "10.0.0.200 pc",
-	.found = "pc 10.0.0.200 A other-address; pc .100 A no-lease"},
+	.found = "pc .9 A blocked; pc .9 PTR blocked; pc .100 A no-lease"},
+    {"the same, without a reverse zone", "pc A 10.0.0.1; pc DHCID pc",
+	"10.0.0.200 pc",
+	.found = "pc 10.0.0.1 A no-lease; pc 10.0.0.200 A blocked"},
 
     /* Rivals */
     {"the newest wins", "",
@@ -241,6 +296,15 @@ static const struct row {
     {"the newest is held back by a PTR", ".101 PTR tv",
 	".100 pc no-ptr; .101 pc",
 	.found = "pc .100 A newer; pc .101 A other-ptr; pc .101 PTR other-ptr"},
+    {"or by an unleased PTR", ".101 PTR tv; .101 DHCID tv",
+	".100 pc no-ptr; .101 pc old",
+	.found =
+	    "pc .100 A newer; pc .101 A blocked-ptr; pc .101 PTR blocked-ptr; "
+	    "tv .101 PTR other-lease"},
+    {"a blocked client is no rival", REGISTERED, ".101 pc; .102 pc =x no-ptr",
+	.found =
+	    "pc .100 A no-lease; pc .100 PTR no-lease; pc .101 A previous; "
+	    "pc .101 PTR previous; pc .102 A blocked"},
     {"two IPv4 leases around an IPv6 one", "",
 	".100 pc no-ptr; ::a1 pc no-ptr; .101 pc no-ptr",
 	.found = "pc .100 A newer; pc .101 A absent; pc ::a1 AAAA absent"},
@@ -261,11 +325,13 @@ static const struct row {
 };
 
 static const char *const reasons[] = {"ended", "reassigned", "lone", "no-lease",
-    "other-lease", "absent", "no-reverse", "reserved", "static", "other-client",
-    "other-address", "other-ptr", "newer", "invalid", "no-zone", "unlisted"};
+    "other-lease", "absent", "no-reverse", "previous", "static", "other-client",
+    "other-address", "other-ptr", "newer", "blocked", "blocked-ptr", "invalid",
+    "no-zone", "unlisted"};
 
 static const char *const zones[] = {"example.org.", "lab",
-    "2.0.192.in-addr.arpa.", "8.b.d.0.1.0.0.2.ip6.arpa."};
+    "2.0.192.in-addr.arpa.", "1.0.10.in-addr.arpa.",
+    "8.b.d.0.1.0.0.2.ip6.arpa."};
 
 static const struct {
 	const char *first, *last, *suffix;
@@ -275,7 +341,8 @@ static const struct {
     {".100", ".199", "example.org.", true, true, true},
     {".210", ".219", "example.org.", true, false, true},
     {"::0", "::ffff", "example.org.", false, true, true},
-    {"10.0.0.0", "10.0.0.255", ".", false, true, false},
+    {"::b0", "::bf", "example.org.", true, true, true},
+    {"10.0.0.0", "10.0.1.255", ".", false, true, false},
     {"10.0.0.1", "10.0.0.99", ".", true, true, false},
 };
 
@@ -322,7 +389,7 @@ make_lease(const char *name, const char *client)
 static void
 add_record(struct judge *judge, const char *text)
 {
-	char owner[TEXT_SIZE], type[TEXT_SIZE], data[TEXT_SIZE];
+	char owner[TEXT_SIZE], type[TEXT_SIZE], data[TEXT_SIZE], *client;
 	size_t only = TARGET_NONE, t;
 	struct finding record;
 	struct lease lease;
@@ -330,7 +397,10 @@ add_record(struct judge *judge, const char *text)
 
 	assert_true(sscanf(text, "%99s %99s %99s @%zu", owner, type, data,
 			&only) >= 3);
-	lease = make_lease(data, data);
+	client = strchr(data, '=');
+	if (client != NULL)
+		*client++ = '\0';
+	lease = make_lease(data, client != NULL ? client : data);
 	record =
 	    (struct finding){.host = lease.name, .address = to_address(data)};
 	assert_true(type_from_text(type, &record.type));
@@ -357,6 +427,8 @@ add_lease(struct judge *judge, const char *text)
 	*lease = make_lease(name, client != NULL ? client + 1 : name);
 	lease->address = to_address(address);
 	lease->renewed_s = judge->leases.count;
+	if (strstr(text, "same-second") != NULL)
+		lease->renewed_s--;
 	for (i = 0; i < NELEMS(scopes); i++) {
 		if (lease_scope_contains(&judge->config.scopes[i],
 			&lease->address))
@@ -416,8 +488,6 @@ build_site(struct judge *judge)
 			.is_pool = scopes[i].is_pool,
 			.sends_updates = scopes[i].sends_updates,
 			.needs_own_dhcid = scopes[i].needs_own_dhcid};
-	config->reservations = allocate(1, sizeof(struct addr));
-	config->reservations[config->nreservations++] = to_address(".150");
 	judge->leases.leases = allocate(LEASES_MAX, sizeof(struct lease));
 }
 
@@ -449,6 +519,7 @@ check_rule(struct row row)
 	struct judge judge = {.conf = &conf,
 	    .enabled = targets_below(TARGETS),
 	    .is_forced = row.is_forced};
+	bool is_blocked = strstr(row.found, "blocked") != NULL;
 	char item[TEXT_SIZE];
 	size_t i;
 
@@ -471,6 +542,7 @@ check_rule(struct row row)
 	}
 	check_row_int(row.name, judge.found.count, i);
 	check_row_int(row.name, judge.nunjudged, row.nunjudged);
+	check_row_int(row.name, finding_has_blocked(&judge.found), is_blocked);
 	assert_false(judge.has_failed);
 	judge_free(&judge);
 }

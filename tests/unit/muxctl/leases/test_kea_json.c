@@ -45,13 +45,11 @@ static void
 configure(void)
 {
 	static const char dhcp4[] =
-	    "'reservations': [{'hostname': 'a'}, {'ip-address': '10.0.0.9'}],"
 	    "'shared-networks': [{'ddns-send-updates': false,"
 	    "  'ddns-use-conflict-resolution': false,"
 	    "  'subnet4': [{'id': 2, 'subnet': '10.0.0.7/21', 'pools': ["
 	    "    {'pool': '10.0.0.8/30', 'ddns-send-updates': true}]}]}],"
-	    "'subnet4': [{'id': 1, 'subnet': '192.0.2.0/24',"
-	    "  'reservations': [{'ip-address': '192.0.2.1'}], 'pools': ["
+	    "'subnet4': [{'id': 1, 'subnet': '192.0.2.0/24', 'pools': ["
 	    "  {'pool': '192.0.2.5-192.0.2.9', 'ddns-send-updates': false}]}]";
 	static const char dhcp6[] =
 	    "'ddns-qualifying-suffix': 'a',"
@@ -60,7 +58,7 @@ configure(void)
 	    "  {'pool': '2001:db8::1-2001:db8::2',"
 	    "   'ddns-conflict-resolution-mode': 'check-with-dhcid'}]}]";
 
-	config.nscopes = config.nreservations = 0;
+	config.nscopes = 0;
 	assert_true(kea_json_read_config(&ipv4,
 	    success("{'Dhcp4': {" UPDATES_ON "%s}}", dhcp4), &config));
 	assert_true(kea_json_read_config(&ipv6,
@@ -101,7 +99,6 @@ test_scopes_inherit_their_settings(void **state)
 
 	(void)state;
 	configure();
-	assert_int_equal(config.nreservations, 2);
 	assert_int_equal(config.nscopes, NELEMS(expected));
 	assert_true(name_is_root(&config.scopes[0].suffix));
 	assert_memory_equal(config.scopes[config.nscopes - 1].suffix.data,
