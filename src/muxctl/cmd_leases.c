@@ -7,6 +7,7 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include "lib/base/log.h"
 #include "lib/os/disabled.h"
 #include "lib/os/privs.h"
 #include "muxctl/cmd_compare.h"
@@ -236,6 +237,7 @@ repair(struct survey *survey, bool is_confirmed)
 	    nmissing);
 	if (!ctl_client_confirm(is_confirmed))
 		return true;
+	log_to_syslog();
 	if (!removal_run(survey))
 		return false;
 	end_progress();

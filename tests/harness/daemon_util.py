@@ -120,6 +120,7 @@ class Syslog:
     def __init__(self):
         self.sock = socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM)
         self.sock.bind("/dev/log")
+        os.chmod("/dev/log", 0o666)
         self.sock.settimeout(TIMEOUT_S)
 
     def wait(self, word):

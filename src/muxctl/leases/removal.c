@@ -8,6 +8,7 @@
 #include "lib/net/sock.h"
 #include "lib/os/endpoint.h"
 #include "muxctl/leases/kea_key.h"
+#include "muxctl/leases/repair_log.h"
 
 /* One update, and where it is sent. */
 struct update {
@@ -152,8 +153,15 @@ delete_record(struct removal *removal, const struct finding *finding)
 	if (error != NULL)
 		return survey->fail(name_text(&owner, name), error);
 	write_update(&removal->update, zone, finding);
+	repair_log_record(&survey->judge.snapshot, finding, "deleting",
+	    finding_reason_text(finding->reason));
 	response = send_update(survey->judge.conf, &removal->update);
 	*is_silent = response.kind != FORWARD_VALID;
+	if (*is_silent || response.rcode != RCODE_NOERROR)
+		repair_log_record(&survey->judge.snapshot, finding,
+		    "may not have deleted",
+		    *is_silent ? "no valid response"
+			       : rcode_text(response.rcode));
 	if (*is_silent)
 		return survey->fail(name_text(zone, name),
 		    "no valid response to a deletion; see \"ddns-muxctl "
@@ -173,7 +181,8 @@ delete_record(struct removal *removal, const struct finding *finding)
 static bool
 delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 {
-	struct finding dhcid = {.type = TYPE_DHCID,
+	struct finding dhcid = {.reason = finding->reason,
+	    .type = TYPE_DHCID,
 	    .host = finding_record(finding).owner,
 	    .dhcid = finding->dhcid};
 	struct survey *survey = removal->survey;

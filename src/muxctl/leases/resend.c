@@ -4,6 +4,7 @@
 #include "lib/base/mono.h"
 #include "lib/net/sock.h"
 #include "muxctl/leases/array.h"
+#include "muxctl/leases/repair_log.h"
 
 #define WINDOW 256 /* leases; a quarter of the queue of kea-dhcp-ddns */
 #define SEND_INTERVAL_US 5000 /* protects its socket buffer */
@@ -153,6 +154,8 @@ send_entry(struct resend *resend, struct entry *entry)
 		return survey->fail(server->path, server->error);
 	if (has_new_rival(resend, lease))
 		return true;
+	repair_log_lease(&survey->judge.snapshot,
+	    finding_of_lease(&survey->judge.found, lease));
 	if (!kea_control_resend(server, &entry->address))
 		return survey->fail(server->path, server->error);
 	entry->is_in_flight = true;

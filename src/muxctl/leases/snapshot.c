@@ -11,6 +11,7 @@ snapshot_add(struct snapshot *snapshot, size_t target, const struct rr *rr)
 {
 	struct snapshot_record record = {.owner_len = rr->owner.len,
 	    .rdata_len = rr->rdata.end - rr->rdata.pos,
+	    .ttl = rr->ttl,
 	    .type = rr->type,
 	    .targets = targets_only(target)};
 	struct snapshot_record *grown =

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* The records of all zones on all targets, without their TTLs. No I/O. */
+/* The records of all zones on all targets. No I/O. */
 #ifndef MUXCTL_LEASES_SNAPSHOT_H
 #define MUXCTL_LEASES_SNAPSHOT_H
 
@@ -10,6 +10,7 @@
 struct snapshot_record {
 	uint8_t *owner, *rdata; /* one allocation */
 	size_t owner_len, rdata_len;
+	uint32_t ttl; /* seconds, on one of the targets; it is not compared */
 	uint16_t type;
 	bool is_unleased; /* it was reported, but is not obsolete */
 	target_set targets; /* that have the record */

@@ -22,6 +22,7 @@ import mux
 import needs
 import wire
 from authority import Transfer, ZoneServer, name_text
+from daemon_util import syslog_of
 from kea_updates import FORWARD, REVERSE
 from mux import muxctl
 from namespace import free_port
@@ -107,6 +108,13 @@ class Site:
     def edit(self, *lines):
         for server in self.servers:
             server.edit(*lines)
+
+    def break_forward_zone(self, fault):
+        def is_affected(r):
+            return r.msg.updates and r.msg.zone[0].owner == wire.name(FORWARD)
+        for server in self.servers:
+            server.default = lambda r, server=server: (
+                fault if is_affected(r) else server.serve)(r)
 
     def types(self):
         """Returns the types of the records on any server, except NS."""
@@ -361,13 +369,23 @@ def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site = make_site()
     if fault is fake.drop:  # only the first deletion waits for its timeout
         site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
-    for server in site.servers:
-        server.default = lambda r, server=server: (
-            fault if r.msg.updates and r.msg.zone[0].owner == wire.name(FORWARD)
-            else server.serve)(r)
+    site.break_forward_zone(fault)
     (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
     assert 'see "ddns-muxctl status"' in line
     assert site.types() == {"A", "DHCID"}
+
+
+@pytest.mark.parametrize("fault, cause", [
+    (fake.rcode(wire.REFUSED), "REFUSED"), (fake.drop, "no valid response")],
+    ids=["refuses", "drops"])
+def test_syslog_says_that_a_deletion_failed(make_site, tmp_path, fault, cause):
+    site = make_site()
+    site.break_forward_zone(fault)
+    lines = syslog_of(lambda: site.run(*REPAIR, status=1), tmp_path)
+    record = f"{HOST} 1200 IN A {ADDRESS}"
+    assert [line.partition(" leases: ")[2] for line in lines[:2]] == [
+        f"deleting {record}; its lease has ended",
+        f"may not have deleted {record}; {cause}"]
 
 
 REMOTE = dict(sources="192.0.2.21")

@@ -21,7 +21,7 @@ import audit_lines
 import mux
 import needs
 from client import TIMEOUT_S
-from daemon_util import suspended, wait_for
+from daemon_util import suspended, syslog_of, wait_for
 from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, hook,
                        next_second, records)
 from namespace import free_port
@@ -317,6 +317,37 @@ def test_deletions_use_the_key_of_kea(dhcp):
     dhcp.daemon.stop()
     assert {entry["key"] for entry in audit_lines.parse(dhcp.daemon.log.lines)
             if "gone." in str(entry)} == {"kea."}
+
+
+def test_records_can_be_restored_from_syslog(dhcp, tmp_path):
+    def logged(action):
+        return dict(re.findall(
+            rf"(?m)^<29>.* ddns-mux\[\d+\]: leases: {action} (.*); (.+)", log))
+    server, six = dhcp.rig.servers[0], dhcp.add_kea(Kea6)
+    dhcp.kea.join("roamer", 110)
+    six.join("six", 100)
+    lose_updates(dhcp)
+    next_second()
+    with dhcp.outage():
+        dhcp.kea.join("roamer", 160)
+        six.expire(100)
+    before = records(server)
+    log = "\n".join(syslog_of(dhcp.repair, tmp_path))
+    assert logged("sending") == {
+        f"new.{FORWARD} 192.0.2.102": "it has a lease, but lacks these records",
+        f"roamer.{FORWARD} 192.0.2.160":
+            "the name still has the host's previous address"}
+    assert set(logged("deleting").values()) == {"its lease has ended"}
+    assert not logged("may not have deleted")
+    removed = [*logged("deleting"), *logged("replacing")]
+    assert len(removed) == len(before - records(server))
+    for record in removed:
+        zone, = filter(record.split()[0].endswith, ZONES)
+        if "DHCID" not in record:  # as the manual advises
+            dhcp.edit("add " + record.replace(" IN ", " "), zone=zone)
+    dhcp.daemon.wait()
+    dhcp.assert_no_repair()
+    assert {line.split()[2] for line in before - records(server)} == {"DHCID"}
 
 
 def test_names_in_mixed_case(dhcp):
