@@ -80,6 +80,23 @@ add_server(struct survey *survey, const char *path)
 	survey->nservers++;
 }
 
+/* Fails, and says how to give Kea a socket at the usual path. */
+static bool
+fail_without_socket(const char *subject, const char *cause)
+{
+	char text[KEA_ERROR_SIZE];
+
+	snprintf(text, sizeof(text),
+	    "%s; start Kea, or give the path of its UNIX socket.\n"
+	    "If it has none, add this line to \"Dhcp4\", and send SIGHUP to "
+	    "Kea:\n"
+	    "    \"control-socket\": { \"socket-type\": \"unix\", "
+	    "\"socket-name\": \"%s\" },",
+	    cause,
+	    may_exist("/run") ? usual_sockets[0][0] : usual_sockets[0][1]);
+	return fail(subject, text);
+}
+
 static bool
 find_servers(struct survey *survey, const struct cmd_leases_options *options)
 {
@@ -89,8 +106,12 @@ find_servers(struct survey *survey, const struct cmd_leases_options *options)
 	    sizeof(*survey->servers));
 	if (survey->servers == NULL)
 		return fail("leases", "out of memory");
-	for (i = 0; i < options->nsockets; i++)
+	for (i = 0; i < options->nsockets; i++) {
+		if (!may_exist(options->sockets[i]))
+			return fail_without_socket(options->sockets[i],
+			    "no such file");
 		add_server(survey, options->sockets[i]);
+	}
 	for (i = 0; options->nsockets == 0 && i < NUSUAL_SOCKETS; i++) {
 		if (may_exist(usual_sockets[i][0]))
 			add_server(survey, usual_sockets[i][0]);
@@ -98,8 +119,8 @@ find_servers(struct survey *survey, const struct cmd_leases_options *options)
 			add_server(survey, usual_sockets[i][1]);
 	}
 	return survey->nservers > 0 ||
-	       fail("leases", "Kea has no control socket at the usual paths; "
-			      "give the path of its socket if it is running");
+	       fail_without_socket("leases",
+		   "no control socket at the usual paths");
 }
 
 /* Fails while the daemon is stopped, since Kea's queue would only fill up. */
@@ -226,15 +247,15 @@ static bool
 repair(struct survey *survey, bool is_confirmed)
 {
 	struct judge *judge = &survey->judge;
-	size_t nobsolete =
-	    finding_count_obsolete(&judge->found, judge->is_forced);
+	size_t nobsolete = listing_count(judge, VERDICT_STALE);
 	size_t nmissing = listing_count(judge, VERDICT_MISSING);
 
+	if (judge->is_forced)
+		nobsolete += listing_count(judge, VERDICT_UNLEASED);
 	if (nobsolete == 0 && nmissing == 0)
 		return true;
-	printf("%s records to delete: %zu; missing leases to send again: %zu\n",
-	    judge->is_forced ? "Stale and unleased" : "Stale", nobsolete,
-	    nmissing);
+	printf("To delete: %zu %s; to send again: %zu missing\n", nobsolete,
+	    judge->is_forced ? "stale or unleased" : "stale", nmissing);
 	if (!ctl_client_confirm(is_confirmed))
 		return true;
 	log_to_syslog();

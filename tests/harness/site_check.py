@@ -148,7 +148,7 @@ class Check:
         if len(self.hosts) > 1:
             self.kea.run("ddns-muxctl compare")
         output = self.kea.run("ddns-muxctl leases")
-        assert re.search("leases: [1-9]", output), output
+        assert re.search("leases with DNS updates: [1-9]", output), output
         assert "site-check" not in output, output
         is_signed = self.kea.shell(f"test -e {ANCHOR}").returncode == 0
         keys = f"{ZONE}. DNSKEY"

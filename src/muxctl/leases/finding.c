@@ -22,7 +22,8 @@ static const struct {
     [REASON_ABSENT] = {VERDICT_MISSING,
 	"it has a lease, but lacks these records"},
     [REASON_NO_REVERSE_ZONE] = {VERDICT_MISSING,
-	"the address has no reverse zone, so Kea may discard its update"},
+	"the address has no reverse zone, so Kea may discard its update; add "
+	"the zone, or turn off \"ddns-send-updates\" there"},
     [REASON_PREVIOUS_ADDRESS] = {VERDICT_MISSING,
 	"the name still has the host's previous address"},
     [REASON_STATIC_NAME] = {VERDICT_TAKEN, "the name is static"},

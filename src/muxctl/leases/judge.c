@@ -604,6 +604,18 @@ check_forward(struct judge *judge, struct claim *claim)
 	}
 }
 
+static bool
+has_any_reverse_zone(const struct judge *judge)
+{
+	size_t i;
+
+	for (i = 0; i < judge->zones.count; i++) {
+		if (reverse_is_zone(&judge->zones.names[i]))
+			return true;
+	}
+	return false;
+}
+
 /* Predicts what Kea's update of the reverse name would do. It has no
  * prerequisite, and replaces all PTR records (RFC 4703 5.4). */
 static void
@@ -614,7 +626,9 @@ check_reverse(struct judge *judge, struct claim *claim)
 	size_t t;
 
 	claim->lacks_ptr = node.zone == NULL && lease->has_unlisted_zone;
-	if (node.zone == NULL && claim->reason == REASON_ABSENT)
+	/* Without any reverse zone, Kea just omits the PTR record. */
+	if (node.zone == NULL && claim->reason == REASON_ABSENT &&
+	    has_any_reverse_zone(judge))
 		set_reason(claim, REASON_NO_REVERSE_ZONE);
 	TARGETS_FOREACH (t, node.targets) {
 		bool has_own = snapshot_has(node.records, t, TYPE_PTR,

@@ -66,7 +66,8 @@ exchange(struct kea_server *server, const char *command,
 	fd = sock_connect_unix(server->path, SOCK_STREAM | SOCK_NONBLOCK);
 	if (fd == -1)
 		return kea_json_fail(server, "%s; %s", strerror(errno),
-		    errno == EACCES ? "run this command as root"
+		    errno == EACCES ? "run this command as root, with a path "
+				      "that the socket's owner can access"
 				    : "check that Kea is running");
 	if (sock_send(fd, command, len) == (ssize_t)len)
 		ok = receive(server, fd, response);

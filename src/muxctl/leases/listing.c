@@ -68,8 +68,8 @@ listing_print(const struct judge *judge)
 	for (verdict = 0; verdict < VERDICT_COUNT; verdict++)
 		printf("%s%zu %s", verdict > 0 ? ", " : "",
 		    listing_count(judge, verdict), verdict_names[verdict]);
-	printf("; leases: %zu; records not judged: %zu\n", judge->nleases,
-	    judge->nunjudged);
+	printf("; leases with DNS updates: %zu; records not judged: %zu\n",
+	    judge->nleases, judge->nunjudged);
 }
 
 static void

@@ -23,6 +23,7 @@ check_targets(const struct survey *survey)
 {
 	const struct session *session = survey->session;
 	char subject[CONF_NAME_MAX + NAME_TEXT_MAX], zone[NAME_TEXT_MAX];
+	char reason[2 * SESSION_ERROR_SIZE];
 	size_t t;
 
 	for (t = 0; t < session->conf->ntargets; t++) {
@@ -31,7 +32,11 @@ check_targets(const struct survey *survey)
 		snprintf(subject, sizeof(subject), "%s %s",
 		    session->conf->targets[t].name,
 		    name_text(session->zone, zone));
-		return survey->fail(subject, session->errors[t]);
+		snprintf(reason, sizeof(reason),
+		    "%s. If this server stays down, run \"ddns-muxctl disable "
+		    "%s\"",
+		    session->errors[t], session->conf->targets[t].name);
+		return survey->fail(subject, reason);
 	}
 	return true;
 }

@@ -165,7 +165,8 @@ def test_text_and_json_list_the_same_hosts(make_site):
     assert found["totals"] == dict(stale=2, missing=0, unleased=0, taken=0,
                                    skipped=1, leases=1, unjudged=0)
     site.assert_unchanged()
-    assert site.run(*REPAIR, status=0).stderr == ""
+    done = site.run(*REPAIR, status=0)
+    assert "To delete: 2 stale; " in done.stdout and done.stderr == ""
     assert not site.types() and "lease4-resend-ddns" not in site.kea.commands
 
 
@@ -260,18 +261,22 @@ def test_memory_is_bounded_for_the_zones(make_site):
     site.assert_unchanged()
 
 
-def test_every_socket_must_work(make_site):
+@pytest.mark.parametrize("path", ["/nonexistent", "http://127.0.0.1:8000/"])
+def test_every_socket_must_exist(make_site, path):
     site = make_site()
-    found = site.run("--json", "/nonexistent", status=2).stdout
-    assert json.loads(found)["error"].startswith("/nonexistent: No such file")
+    error = json.loads(site.run("--json", path, status=2).stdout)["error"]
+    assert error.startswith(f"{path}: no such file")
+    assert '"control-socket": {' in error
 
 
 @needs.root
 def test_root_becomes_the_owner_of_the_socket(make_site, stack):
     site, nobody = make_site(), pwd.getpwnam("nobody").pw_uid
     site.kea.leases = [lease()]
-    site.daemon.directory.chmod(0o755)
     os.chown(site.kea.path, nobody, -1)
+    site.daemon.directory.chmod(0o700)
+    assert "owner can access" in site.run(status=2).stderr
+    site.daemon.directory.chmod(0o755)
     site.run(status=0)
     other = stack.enter_context(ScriptedKea(site.daemon.directory / "other"))
     assert "different owners" in site.run(other.path, status=2).stderr

@@ -214,6 +214,25 @@ def test_blocked_hosts_are_reported_until_the_advice_is_followed(dhcp):
     dhcp.assert_like_control()
 
 
+def test_site_without_any_reverse_zone(rig):
+    dhcp = DhcpSite(rig, keys=[KEA_GROUP | {"zones": [FORWARD]}],
+                    sync_zones=[FORWARD])
+    lose_updates(dhcp)
+    assert "reverse" not in dhcp.repair()
+    assert_address(dhcp, "gone")
+    assert_address(dhcp, "new", dhcp.kea.address(102))
+
+
+def test_subnet_without_its_reverse_zone(rig):
+    zones = [FORWARD, REVERSE6]
+    dhcp = DhcpSite(rig, keys=[KEA_GROUP | {"zones": zones}], sync_zones=zones)
+    dhcp.kea.join("new", 100)
+    assert 'turn off "ddns-send-updates"' in dhcp.run(status=1)
+    with dhcp.kea.stopped():
+        dhcp.kea.subnets[0]["ddns-send-updates"] = False
+    dhcp.run()
+
+
 def test_plain_fan_out_with_a_server_that_was_down(rig):
     dhcp = DhcpSite(rig, sync_zones=(), require_confirmation="any")
     dhcp.kea.join("gone", 100)
@@ -461,8 +480,9 @@ def test_failed_target_must_be_disabled(rig, tmp_path, fault):
     lose_updates(dhcp)
     failed = dhcp.rig.servers[1]
     with dhcp.daemon.without(failed, fault=fault):
-        assert failed.name in dhcp.assert_no_repair(status=2)
-        dhcp.daemon.ctl("disable", failed.name)
+        advice = re.search(r'run "ddns-muxctl (disable \S+)"',
+                           dhcp.assert_no_repair(status=2))
+        dhcp.daemon.ctl(*advice[1].split())
         assert listed(dhcp.repair()) == LOST
     dhcp.daemon.ctl("enable", failed.name)
     dhcp.assert_like_control()

@@ -38,7 +38,7 @@ static const struct row {
 	/* "NAME ADDRESS TYPE REASON". "TYPE*" also deletes the DHCID. */
 	const char *found;
 	size_t nunjudged;
-	bool is_forced, is_synced;
+	bool is_forced, is_synced, has_one_zone;
 	const char *key_name; /* NULL: any */
 } rows[] = {
     /* Records */
@@ -186,6 +186,8 @@ static const struct row {
     {"missing on one target", "pc A .100 @1; pc DHCID pc @1; .100 PTR pc @1",
 	".100 pc", .found = "pc .100 A absent; pc .100 PTR absent"},
     {"no reverse zone", "", "10.0.0.1 pc", .found = "pc 10.0.0.1 A no-reverse"},
+    {"no reverse zone at all", "", ".100 pc", .found = "pc .100 A absent",
+	.has_one_zone = true},
     {"unlisted reverse zone", "pc A 10.0.0.1; pc DHCID pc",
 	"10.0.0.1 pc unlisted", .found = "pc 10.0.0.1 PTR unlisted"},
     {"classless delegation", FORWARD "; .100 CNAME tv", ".100 pc", .found = ""},
@@ -470,13 +472,13 @@ allocate(size_t count, size_t size)
 }
 
 static void
-build_site(struct judge *judge)
+build_site(struct judge *judge, size_t nzones)
 {
 	struct lease_config *config = &judge->config;
 	size_t i;
 
 	judge->zones.names = allocate(NELEMS(zones), sizeof(struct name));
-	for (i = 0; i < NELEMS(zones); i++)
+	for (i = 0; i < nzones; i++)
 		judge->zones.names[judge->zones.count++] = to_name(zones[i]);
 	zone_set_sort(&judge->zones);
 	config->scopes = allocate(NELEMS(scopes), sizeof(*config->scopes));
@@ -526,7 +528,7 @@ check_rule(struct row row)
 	/* The last target is disabled. */
 	conf_build(&conf, TARGETS + 1, &key, 1);
 	key.names = (struct zone_set){&key_name, 1};
-	build_site(&judge);
+	build_site(&judge, row.has_one_zone ? 1 : NELEMS(zones));
 	if (row.is_synced)
 		conf.sync_zones = judge.zones;
 	while (next_item(&row.records, item))
