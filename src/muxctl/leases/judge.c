@@ -27,6 +27,8 @@ struct winners {
 	const struct lease *ipv4, *ipv6;
 };
 
+static void check_forward(struct judge *judge, struct claim *claim);
+
 /* Returns the zone of a name, or NULL if Kea's key cannot update the name. */
 static const struct name *
 find_zone(const struct judge *judge, const struct name *name)
@@ -121,6 +123,13 @@ find_dhcid(const struct judge *judge, struct name name,
 	return record != NULL ? record->targets : TARGETS_EMPTY;
 }
 
+static bool
+has_dhcid(const struct judge *judge, struct name name,
+    const struct dhcid *dhcid)
+{
+	return !targets_is_empty(find_dhcid(judge, name, dhcid));
+}
+
 /* Returns whether Kea has registered an address for the client and the name of
  * a DHCID. Its update leaves the DHCID at the reverse name (RFC 4703 5.4). An
  * edit by hand does not, and neither does a lost update. */
@@ -128,8 +137,7 @@ static bool
 is_registered(const struct judge *judge, const struct addr *address,
     struct dhcid dhcid)
 {
-	return !targets_is_empty(find_dhcid(judge, reverse_name(address),
-	    &dhcid));
+	return has_dhcid(judge, reverse_name(address), &dhcid);
 }
 
 /* Returns whether a host can have this name. No name below a DNAME record can
@@ -200,6 +208,18 @@ is_client_of(struct judge *judge, const struct lease *lease,
 		   compute_dhcid(judge, lease, &record->host));
 }
 
+/* Returns whether a lease has its name, or can get it. Only then does Kea go on
+ * to write its PTR record. */
+static bool
+can_register(struct judge *judge, const struct lease *lease)
+{
+	struct claim claim = {.lease = lease, .reason = REASON_ABSENT};
+
+	if (lease->wants_address)
+		check_forward(judge, &claim);
+	return finding_verdict(claim.reason) == VERDICT_MISSING;
+}
+
 /* Returns whether a lease with another name proves that a record is stale. */
 static bool
 supersedes(struct judge *judge, const struct lease *lease,
@@ -216,8 +236,6 @@ supersedes(struct judge *judge, const struct lease *lease,
 	    !is_registered(judge, &lease->address,
 		compute_dhcid(judge, lease, &lease->name)))
 		return false;
-	if (record->type == TYPE_PTR)
-		return true;
 	/*
 	 * Require proof that Kea wrote the address. Suppose that the operator
 	 * has pointed the old name of a server at its new address, or at its
@@ -229,6 +247,15 @@ supersedes(struct judge *judge, const struct lease *lease,
 		    compute_dhcid(judge, lease, &record->host));
 	if (!is_registered(judge, &record->address, record->dhcid))
 		return false;
+	/*
+	 * A PTR record is Kea's if its host has the same DHCID. Keep any other
+	 * unless Kea would replace it. Suppose that the operator has edited it,
+	 * and the next client of the address has a static name.
+	 * Test: test_rules, "PTR edited, and a client without its name".
+	 */
+	if (record->type == TYPE_PTR)
+		return has_dhcid(judge, record->host, &record->dhcid) ||
+		       can_register(judge, lease);
 	/*
 	 * Stay within the zone of the subnet. Suppose that a branch office uses
 	 * the same private addresses, with a zone of its own.
@@ -258,7 +285,7 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 				      REASON_NO_LEASE);
 	/* Another name beside the lease's own DHCID is an edit by hand. */
 	if (identifies(judge, &record->dhcid, lease, &lease->name) ||
-	    !targets_is_empty(find_dhcid(judge, lease->name, &record->dhcid)))
+	    has_dhcid(judge, lease->name, &record->dhcid))
 		return REASON_UNKNOWN;
 	has_other_name =
 	    is_wanted && find_obstacle(judge, lease) == REASON_CORRECT;
@@ -421,8 +448,9 @@ judge_node(struct judge *judge, const struct node *node)
 		judge->found.findings[i].frees_name = frees_name;
 }
 
+/* Judges the records at the reverse names, or else those at all others. */
 static void
-judge_records(struct judge *judge)
+judge_records(struct judge *judge, bool is_reverse)
 {
 	size_t i = 0;
 
@@ -434,7 +462,8 @@ judge_records(struct judge *judge)
 
 		memcpy(owner.data, first->owner, owner.len);
 		node = find_node(judge, owner);
-		judge_node(judge, &node);
+		if (reverse_is_zone(&owner) == is_reverse)
+			judge_node(judge, &node);
 		i += node.records.count;
 	}
 }
@@ -767,7 +796,9 @@ judge_all(struct judge *judge)
 {
 	judge->found.count = judge->nleases = judge->nunjudged = 0;
 	index_by_name(judge);
-	judge_records(judge);
+	/* A PTR record can depend on whether a stale name becomes free. */
+	judge_records(judge, false);
+	judge_records(judge, true);
 	judge_leases(judge);
 	finding_sort(&judge->found);
 }

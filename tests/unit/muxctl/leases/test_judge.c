@@ -153,6 +153,22 @@ static const struct row {
 	".100 pc =x", .found = "pc .100 PTR other-client", .nunjudged = 1},
     {"PTR edited, and no forward name", ".100 PTR tv; .100 DHCID pc",
 	".100 pc no-address", .found = "pc .100 PTR other-ptr", .nunjudged = 1},
+    {"PTR edited, and a client without its name",
+	".100 PTR mx; .100 DHCID pc; tv TXT x", ".100 tv",
+	.found =
+	    "mx .100 PTR other-lease; tv .100 A static; tv .100 PTR static"},
+    {"that client wants only a PTR", ".100 PTR mx; .100 DHCID pc; tv TXT x",
+	".100 tv no-address",
+	.found = "mx .100 PTR* reassigned; tv .100 PTR absent"},
+    {"its name, which is longer than the PTR's, becomes free",
+	".100 PTR mx; .100 DHCID pc; tv-in-the-hall DHCID x",
+	".100 tv-in-the-hall",
+	.found = "mx .100 PTR* reassigned; tv-in-the-hall .100 A absent; "
+		 "tv-in-the-hall .100 PTR absent; tv-in-the-hall - DHCID lone"},
+    {"Kea's PTR, and a client without its name", REGISTERED "; tv TXT x",
+	".100 tv",
+	.found = "pc .100 A* reassigned; pc .100 PTR* reassigned; "
+		 "tv .100 A static; tv .100 PTR static"},
     {"PTR edited by hand", FORWARD "; .100 PTR tv; .100 DHCID pc", ".100 pc",
 	.found = "pc .100 PTR other-ptr", .nunjudged = 1},
     {"static", "pc A .100; .100 PTR pc", ".100 pc ended", .found = ""},
