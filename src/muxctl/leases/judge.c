@@ -110,24 +110,16 @@ read_record(const struct node *node, const struct snapshot_record *record,
 	return rdata_read_address(record->type, rdata, &finding->address);
 }
 
-/* Returns the targets that have this DHCID at a name, even as an obsolete
+/* Returns whether any target has this DHCID at a name, even as an obsolete
  * record. */
-static target_set
-find_dhcid(const struct judge *judge, struct name name,
-    const struct dhcid *dhcid)
-{
-	const struct snapshot_record *record =
-	    snapshot_match(snapshot_find(&judge->snapshot, &name), TYPE_DHCID,
-		dhcid->rdata, LEASE_DHCID_LEN);
-
-	return record != NULL ? record->targets : TARGETS_EMPTY;
-}
-
 static bool
 has_dhcid(const struct judge *judge, struct name name,
     const struct dhcid *dhcid)
 {
-	return !targets_is_empty(find_dhcid(judge, name, dhcid));
+	struct snapshot node = snapshot_find(&judge->snapshot, &name);
+
+	return snapshot_match(node, TYPE_DHCID, dhcid->rdata,
+		   LEASE_DHCID_LEN) != NULL;
 }
 
 /* Returns whether Kea has registered an address for the client and the name of
@@ -492,69 +484,75 @@ owns(struct judge *judge, const struct lease *lease, const struct node *node,
 	       identifies(judge, &dhcid, lease, &lease->name);
 }
 
-/* Returns whether the reverse name of a lease shows that some target has not
- * got its update. An alias shows nothing (RFC 2317 4). */
+/*
+ * Returns whether the update of a lease was lost or never sent, where its name
+ * has another address. Kea sends none if only an IPv4 address changes.
+ */
 static bool
-lacks_update(const struct judge *judge, const struct lease *lease,
-    const struct dhcid *dhcid)
+lacks_update(const struct judge *judge, const struct lease *lease)
 {
-	struct node node = find_node(judge, reverse_name(&lease->address));
-	target_set updated = find_dhcid(judge, node.name, dhcid);
+	struct finding wanted = address_finding(lease, REASON_ABSENT);
+	struct rd rdata = finding_record(&wanted).rdata;
+	struct node reverse = find_node(judge, reverse_name(&lease->address));
 	size_t t;
 
-	if (!lease->wants_ptr)
-		return false;
-	TARGETS_FOREACH (t, targets_without(node.targets, updated)) {
-		if (snapshot_count(node.records, t, TYPE_CNAME) == 0)
-			return true;
+	/* The update has reached only some of the targets. */
+	if (snapshot_match(snapshot_find(&judge->snapshot, &lease->name),
+		wanted.type, rdata.base, rdata.end) != NULL)
+		return true;
+	/*
+	 * No target may have its PTR record, or an alias (RFC 2317 4). Suppose
+	 * that a host has two addresses, and one target gets no PTR records:
+	 * each renewal would move the name.
+	 * Test: test_rules, "two addresses, and PTR records on one target".
+	 */
+	TARGETS_FOREACH (t, reverse.targets) {
+		if (snapshot_count(reverse.records, t, TYPE_CNAME) > 0 ||
+		    snapshot_has(reverse.records, t, TYPE_PTR, lease->name.data,
+			lease->name.len))
+			return false;
 	}
-	return false;
+	return lease->wants_ptr && reverse.zone != NULL;
 }
 
-/* Returns whether a lease with this DHCID is known to be newer than any use of
- * another address under its name. */
-static bool
-is_newer_than(struct judge *judge, const struct lease *lease,
-    const struct dhcid *dhcid, const struct addr *address)
+/* Returns the newest of the leases in a list that have this name, or NULL. */
+static const struct lease *
+find_newest(struct lease_list list, const struct name *name)
 {
-	struct lease_list others = lease_find(&judge->leases, address);
+	const struct lease *newest = NULL;
 	size_t i;
 
+	for (i = 0; i < list.count; i++) {
+		const struct lease *lease = &list.leases[i];
+
+		if (name_eq(&lease->name, name) &&
+		    (newest == NULL || lease->renewed_s > newest->renewed_s))
+			newest = lease;
+	}
+	return newest;
+}
+
+/* Returns whether Kea has registered an address for the client and the name of
+ * a lease, and that lease is known to be newer. */
+static bool
+is_previous_address(struct judge *judge, const struct lease *lease,
+    const struct addr *address)
+{
+	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
+	struct lease_list leases = lease_find(&judge->leases, address);
+	const struct lease *previous = find_newest(leases, &lease->name);
+
+	if (!is_registered(judge, address, dhcid))
+		return false;
 	/* Wait for a renewal, since the lease file may be from a backup. */
 	if (lease->predates_start)
 		return false;
+	if (previous != NULL)
+		return previous->renewed_s < lease->renewed_s &&
+		       identifies(judge, &dhcid, previous, &lease->name);
 	/* Any other address may be leased from another DHCP server. */
-	if (others.count == 0)
-		return lease_is_in_pool(&judge->config, address) ||
-		       lease_scope_contains(lease->scope, address);
-	for (i = 0; i < others.count; i++) {
-		const struct lease *other = &others.leases[i];
-		bool is_predecessor =
-		    other->renewed_s < lease->renewed_s &&
-		    identifies(judge, dhcid, other, &lease->name);
-
-		if (name_eq(&other->name, &lease->name) && !is_predecessor)
-			return false;
-	}
-	return true;
-}
-
-/*
- * Returns whether a lease may replace an address record at its name. Kea must
- * have written it for the same client, and the lease's update must have been
- * lost or never sent. Kea sends none if only an IPv4 address changes.
- */
-static bool
-is_previous_address(struct judge *judge, const struct lease *lease,
-    const struct node *node, const struct snapshot_record *record)
-{
-	struct dhcid dhcid = compute_dhcid(judge, lease, &lease->name);
-	struct finding old;
-
-	return read_record(node, record, &old) &&
-	       is_registered(judge, &old.address, dhcid) &&
-	       lacks_update(judge, lease, &dhcid) &&
-	       is_newer_than(judge, lease, &dhcid, &old.address);
+	return leases.count > 0 || lease_is_in_pool(&judge->config, address) ||
+	       lease_scope_contains(lease->scope, address);
 }
 
 /* Returns the reason for a lease whose name has another address of its type.
@@ -563,10 +561,20 @@ static enum finding_reason
 judge_other_address(struct judge *judge, const struct lease *lease,
     const struct node *node, const struct snapshot_record *sole)
 {
-	if (sole == NULL)
+	struct finding other;
+
+	if (sole == NULL || !read_record(node, sole, &other))
 		return REASON_OTHER_ADDRESS;
-	if (is_previous_address(judge, lease, node, sole))
-		return REASON_PREVIOUS_ADDRESS;
+	if (lacks_update(judge, lease)) {
+		struct lease_list leases =
+		    lease_find(&judge->leases, &other.address);
+
+		if (is_previous_address(judge, lease, &other.address))
+			return REASON_PREVIOUS_ADDRESS;
+		/* Report a former reservation too, which is not judged. */
+		if (find_newest(leases, &lease->name) == NULL)
+			return REASON_BLOCKED_NAME;
+	}
 	return sole->is_unleased ? REASON_BLOCKED_NAME : REASON_OTHER_ADDRESS;
 }
 
