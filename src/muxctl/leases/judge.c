@@ -358,15 +358,48 @@ judge_on_targets(struct judge *judge, const struct node *node,
 	return is_judged;
 }
 
+static int
+compare_name(const void *name, const void *element)
+{
+	const struct lease *const *lease = element;
+
+	return name_cmp(name, &(*lease)->name);
+}
+
+/* Returns whether the client of a DHCID has a lease that wants this name. */
+static bool
+is_claimed(struct judge *judge, const struct name *name,
+    const struct dhcid *dhcid)
+{
+	size_t i = array_find(name, judge->by_name, judge->nleases,
+	    sizeof(struct lease *), compare_name);
+
+	for (; i < judge->nleases; i++) {
+		if (!name_eq(&judge->by_name[i]->name, name))
+			break;
+		if (identifies(judge, dhcid, judge->by_name[i], name))
+			return true;
+	}
+	return false;
+}
+
 /* Marks a target's DHCID record as obsolete if no other record is left, and
  * copies it to *dhcid. Returns whether it did. */
 static bool
-discard_lone_dhcid(const struct node *node, size_t target, struct dhcid *dhcid)
+discard_lone_dhcid(struct judge *judge, const struct node *node, size_t target,
+    struct dhcid *dhcid)
 {
 	struct snapshot_record *last =
 	    snapshot_sole(node->records, target, TYPE_ANY);
 
 	if (last == NULL || !read_dhcid(node, target, dhcid))
+		return false;
+	/*
+	 * Keep the name for its owner. Suppose that the host has moved during
+	 * an outage, and another client keeps asking for its name.
+	 * Test: test_rules, "the owner keeps its name".
+	 */
+	if (is_claimed(judge, &node->name, dhcid))
 		return false;
 	targets_add(&last->obsolete, target);
 	return true;
@@ -429,7 +462,7 @@ judge_node(struct judge *judge, const struct node *node)
 	/* A DHCID goes with the last record, unless it was alone already. */
 	end = judge->found.count;
 	TARGETS_FOREACH (t, targets) {
-		if (!discard_lone_dhcid(node, t, &lone.dhcid))
+		if (!discard_lone_dhcid(judge, node, t, &lone.dhcid))
 			continue;
 		if (targets_contain(lone_before, t))
 			report(judge, &lone);

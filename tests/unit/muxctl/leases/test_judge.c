@@ -147,7 +147,7 @@ static const struct row {
 	.found = "pc .100 A other-lease; pc .101 A blocked; tv .100 A absent"},
     {"Kea wrote both addresses", REGISTERED "; .101 PTR pc; .101 DHCID pc",
 	".101 pc; .100 tv no-ptr",
-	.found = "pc .100 A* reassigned; pc .100 PTR other-lease; "
+	.found = "pc .100 A reassigned; pc .100 PTR other-lease; "
 		 "pc .101 A absent; tv .100 A absent"},
     {"PTR edited, and a new identifier", FORWARD "; .100 PTR tv; .100 DHCID pc",
 	".100 pc =x", .found = "pc .100 PTR other-client", .nunjudged = 1},
@@ -321,6 +321,12 @@ static const struct row {
     {"the newest wins", "",
 	".100 pc no-ptr; .102 pc no-ptr; .101 pc =tv no-ptr",
 	.found = "pc .100 A newer; pc .101 A absent; pc .102 A newer"},
+    {"the owner keeps its name", FORWARD,
+	".100 pc ended; .101 pc no-ptr; .102 pc =x no-ptr",
+	.found = "pc .100 A ended; pc .101 A absent; pc .102 A other-client"},
+    {"unless it has another name now", FORWARD,
+	".100 pc ended; .101 tv =pc no-ptr",
+	.found = "pc .100 A* ended; tv .101 A absent"},
     {"different names", "", ".100 pc no-ptr; .101 tv no-ptr",
 	.found = "pc .100 A absent; tv .101 A absent"},
     {"the newest is held back by a PTR", ".101 PTR tv",
