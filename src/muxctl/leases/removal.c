@@ -22,6 +22,7 @@ struct removal {
 	struct survey *survey;
 	struct update update;
 	struct lease_list leases; /* of one address */
+	const struct finding *failed; /* the last one not deleted, or NULL */
 	bool is_silent[]; /* by zone: a deletion got no response */
 };
 
@@ -188,6 +189,11 @@ delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 	struct survey *survey = removal->survey;
 	size_t i;
 
+	/* Keep the reverse name while the address record is there. Its DHCID
+	 * is the proof that the next repair needs. */
+	if (removal->failed != NULL &&
+	    finding_is_same_host(removal->failed, finding))
+		return true;
 	/*
 	 * Read the lease again. Suppose that the host has returned while the
 	 * operator was reading: its records are the same, but are in use now.
@@ -204,7 +210,9 @@ delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 	if (judge_record(&survey->judge, finding, removal->leases) !=
 	    finding->reason)
 		return true;
-	if (delete_record(removal, finding) && finding->frees_name)
+	if (!delete_record(removal, finding))
+		removal->failed = finding;
+	else if (finding->frees_name)
 		(void)delete_record(removal, &dhcid);
 	return true;
 }

@@ -154,8 +154,7 @@ send_entry(struct resend *resend, struct entry *entry)
 		return survey->fail(server->path, server->error);
 	if (has_new_rival(resend, lease))
 		return true;
-	repair_log_lease(&survey->judge.snapshot,
-	    finding_of_lease(&survey->judge.found, lease));
+	repair_log_lease(&survey->judge.snapshot, &survey->judge.found, lease);
 	if (!kea_control_resend(server, &entry->address))
 		return survey->fail(server->path, server->error);
 	entry->is_in_flight = true;

@@ -7,6 +7,7 @@ import os
 import pathlib
 import pty
 import pwd
+import re
 import resource
 import socket
 import socketserver
@@ -374,10 +375,30 @@ def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site = make_site()
     if fault is fake.drop:  # only the first deletion waits for its timeout
         site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
+    site.edit(*kea_records.reverse("client", f"tv.{FORWARD}.", "192.0.2.101"))
+    site.kea.leases.append(lease("", "192.0.2.101", STATE_RECLAIMED))
     site.break_forward_zone(fault)
     (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
     assert 'see "ddns-muxctl status"' in line
-    assert site.types() == {"A", "DHCID"}
+    for server in site.servers:  # a PTR record goes only after its address
+        assert [line.split()[4] for line in server.content()
+                if " PTR " in line] == [HOST]
+
+
+def test_syslog_has_what_a_lease_replaces(make_site, tmp_path):
+    """The PTR record is left because the deletion of its address has failed."""
+    def end_lease(sock):
+        site.kea.leases.clear()
+        return success({})
+    site = make_site()
+    site.kea.leases = [lease(f"tv.{FORWARD}.") | {"cltt": 1 << 32}]
+    site.kea.faults["lease4-resend-ddns"] = end_lease
+    site.break_forward_zone(fake.rcode(wire.REFUSED))
+    site.servers[0].edit(f"tv.{FORWARD}. 60 A {ADDRESS}",
+                         *kea_records.forward("client", f"tv.{FORWARD}."))
+    lines = syslog_of(lambda: site.run(*REPAIR, status=0), tmp_path)
+    assert re.findall(r"replacing \S+ (.*);", "\n".join(lines)) == [
+        f"1200 IN PTR {HOST}"]
 
 
 @pytest.mark.parametrize("fault, cause", [
