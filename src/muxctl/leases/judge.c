@@ -220,11 +220,11 @@ supersedes(struct judge *judge, const struct lease *lease,
 	const struct name *domain = &lease->scope->suffix;
 
 	/*
-	 * Ignore a lease from before Kea's start, unless DNS confirms it.
+	 * Ignore a lease from before Kea's reload, unless DNS confirms it.
 	 * Suppose that the lease file is from a backup: the record is newer.
 	 * Test: test_rules, "restored lease".
 	 */
-	if (lease->predates_start &&
+	if (lease->predates_reload &&
 	    !is_registered(judge, &lease->address,
 		compute_dhcid(judge, lease, &lease->name)))
 		return false;
@@ -578,7 +578,7 @@ is_previous_address(struct judge *judge, const struct lease *lease,
 	if (!is_registered(judge, address, dhcid))
 		return false;
 	/* Wait for a renewal, since the lease file may be from a backup. */
-	if (lease->predates_start)
+	if (lease->predates_reload)
 		return false;
 	if (previous != NULL)
 		return previous->renewed_s < lease->renewed_s &&

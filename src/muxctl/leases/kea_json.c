@@ -16,7 +16,7 @@
 #define DUID_LEN_MAX 130 /* RFC 8415 11.1 */
 #define HEXADECIMAL 16
 #define HEAP_SIZE_MAX (512 << 20) /* bytes for one parsed response */
-#define UPTIME_ERROR_S 2 /* from rounding, and the delay of a response */
+#define AGE_ERROR_S 2 /* from rounding, and the delay of a response */
 
 /* The "result" of a response, and the "state" of a lease. */
 enum { RESULT_SUCCESS, RESULT_ERROR, RESULT_UNSUPPORTED, RESULT_EMPTY };
@@ -342,8 +342,8 @@ kea_json_check_status(struct kea_server *server, struct kea_response response)
 	bool ok = parse(server, response, &arguments) &&
 		  check_relationships(server, arguments);
 
-	server->uptime_s =
-	    (uint64_t)json_integer_value(json_object_get(arguments, "uptime"));
+	server->reload_age_s =
+	    (uint64_t)json_integer_value(json_object_get(arguments, "reload"));
 	json_decref(arguments);
 	return ok;
 }
@@ -452,8 +452,8 @@ parse_lease(const struct kea_server *server, json_t *object,
 	lease->scope =
 	    find_scope(config, server->index, subnet_id, &lease->address);
 	lease->renewed_s = (uint64_t)renewed_s;
-	lease->predates_start =
-	    lease->renewed_s + server->uptime_s + UPTIME_ERROR_S < now_s;
+	lease->predates_reload =
+	    lease->renewed_s + server->reload_age_s + AGE_ERROR_S < now_s;
 	/* A 32-bit Kea prints an infinite lifetime as -1. */
 	lease->state = find_state(lease->scope, state,
 	    lease->renewed_s + (uint32_t)lifetime_s <= now_s);

@@ -18,7 +18,8 @@ struct kea_server {
 	size_t index;
 	int family; /* AF_INET or AF_INET6, after kea_json_read_config() */
 	bool sends_updates; /* in any scope; after kea_json_read_config() */
-	uint64_t uptime_s; /* after kea_json_check_status() */
+	/* Since its start or last reload; after kea_json_check_status(). */
+	uint64_t reload_age_s;
 	bool lacks_command; /* it does not support the last command */
 	char error[KEA_ERROR_SIZE]; /* printable ASCII */
 };

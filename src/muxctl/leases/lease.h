@@ -51,7 +51,9 @@ struct lease {
 	/* Its pool, or else its subnet. May be NULL if LEASE_UNDECIDED. */
 	const struct lease_scope *scope;
 	uint64_t renewed_s; /* Unix time */
-	bool predates_start; /* it was last renewed before its server started */
+	/* It was last renewed before its server started or reloaded. Kea reads
+	 * its lease file at both. */
+	bool predates_reload;
 	struct name name; /* in lower case; the root if it cannot be parsed */
 	/* It is active and has a name, and Kea writes this record for it. */
 	bool wants_address, wants_ptr;

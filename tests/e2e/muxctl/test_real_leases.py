@@ -32,7 +32,7 @@ from sync_rig import CHILD, KINDS, dhcid, eventually
 D2_QUEUE = 1024  # requests
 STATE_RECLAIMED = 2
 BLOCKED = 4  # an exit status
-UPTIME_ERROR_S = 5  # a lease of this age is known to predate a start
+AGE_ERROR_S = 5  # a lease of this age is known to predate a reload
 LOST = {"stale gone 100", "missing new 102"}  # by lose_updates()
 
 
@@ -198,7 +198,7 @@ def test_blocked_hosts_are_reported_until_the_advice_is_followed(dhcp):
         kea.expire(100)
         kea.join("next", 100)
         kea.join("heir", 101, b"pc")
-    next_second(UPTIME_ERROR_S)
+    next_second(AGE_ERROR_S)
     with kea.stopped():
         pass  # the leases might now be from a backup
     output = dhcp.assert_no_repair(status=BLOCKED)
@@ -656,7 +656,8 @@ def test_lost_lease_file_and_import_without_names(dhcp):
         assert len(addresses(server, "dual-imported")) == 2
 
 
-def test_restored_leases_displace_no_host_and_move_no_name(dhcp):
+@pytest.mark.parametrize("how", ["restart", "reload"])
+def test_restored_leases_displace_no_host_and_move_no_name(dhcp, how):
     kea = dhcp.kea
     kea.join("previous", 100)
     kea.join("moved", 101)
@@ -665,9 +666,13 @@ def test_restored_leases_displace_no_host_and_move_no_name(dhcp):
         kea.expire(number)
     kea.join("current", 100)
     kea.join("moved", 160)
-    next_second(UPTIME_ERROR_S)
-    with kea.stopped():
+    next_second(AGE_ERROR_S)
+    if how == "restart":
+        with kea.stopped():
+            kea.lease_file.write_bytes(backup)
+    else:
         kea.lease_file.write_bytes(backup)
+        kea.call("config-reload")
     assert listed(dhcp.assert_no_repair(status=BLOCKED)) == {
         "unleased current 100", "taken previous 100", "unleased moved 160",
         "taken moved 101"}

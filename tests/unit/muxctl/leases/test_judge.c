@@ -477,7 +477,7 @@ add_lease(struct judge *judge, const char *text)
 		lease->state = LEASE_ENDED;
 	} else if (strstr(text, "undecided") == NULL) {
 		lease->state = LEASE_ACTIVE;
-		lease->predates_start = strstr(text, "old") != NULL;
+		lease->predates_reload = strstr(text, "old") != NULL;
 		lease->wants_address = strstr(text, "no-address") == NULL;
 		lease->wants_ptr = strstr(text, "no-ptr") == NULL;
 		lease->has_unlisted_zone = strstr(text, "unlisted") != NULL;

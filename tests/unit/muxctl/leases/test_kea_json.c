@@ -238,16 +238,17 @@ test_duid_of_a_bad_length_gets_no_updates(void **state)
 }
 
 static void
-test_lease_from_before_the_start_is_marked(void **state)
+test_lease_from_before_the_reload_is_marked(void **state)
 {
 	struct lease lease;
 
 	(void)state;
-	assert_true(kea_json_check_status(&ipv4, success("{'uptime': 50}")));
+	assert_true(kea_json_check_status(&ipv4,
+	    success("{'uptime': 99, 'reload': 50}")));
 	assert_true(read_lease(&ipv4, "'cltt': 949", &lease));
-	assert_false(lease.predates_start);
+	assert_false(lease.predates_reload);
 	assert_true(read_lease(&ipv4, "'cltt': 947", &lease));
-	assert_true(lease.predates_start);
+	assert_true(lease.predates_reload);
 }
 
 static void
@@ -314,7 +315,7 @@ main(void)
 	    cmocka_unit_test(test_scopes_inherit_their_settings),
 	    cmocka_unit_test(test_state_of_a_lease),
 	    cmocka_unit_test(test_duid_of_a_bad_length_gets_no_updates),
-	    cmocka_unit_test(test_lease_from_before_the_start_is_marked),
+	    cmocka_unit_test(test_lease_from_before_the_reload_is_marked),
 	    cmocka_unit_test(test_server_without_updates_adds_no_scope),
 	    cmocka_unit_test(test_bad_name_affects_only_its_lease),
 	    cmocka_unit_test(test_dhcid_matches_the_examples_of_rfc_4701),
