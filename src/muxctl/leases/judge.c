@@ -594,20 +594,20 @@ static enum finding_reason
 judge_other_address(struct judge *judge, const struct lease *lease,
     const struct node *node, const struct snapshot_record *sole)
 {
+	bool is_lost, is_previous, is_leased;
 	struct finding other;
 
 	if (sole == NULL || !read_record(node, sole, &other))
 		return REASON_OTHER_ADDRESS;
-	if (lacks_update(judge, lease)) {
-		struct lease_list leases =
-		    lease_find(&judge->leases, &other.address);
-
-		if (is_previous_address(judge, lease, &other.address))
-			return REASON_PREVIOUS_ADDRESS;
-		/* Report a former reservation too, which is not judged. */
-		if (find_newest(leases, &lease->name) == NULL)
-			return REASON_BLOCKED_NAME;
-	}
+	is_lost = lacks_update(judge, lease);
+	is_previous = is_previous_address(judge, lease, &other.address);
+	if (is_lost && is_previous)
+		return REASON_PREVIOUS_ADDRESS;
+	/* Report what may be a former reservation, which is not judged. */
+	is_leased = find_newest(lease_find(&judge->leases, &other.address),
+			&lease->name) != NULL;
+	if (!is_leased && (is_lost || is_previous))
+		return REASON_BLOCKED_NAME;
 	return sole->is_unleased ? REASON_BLOCKED_NAME : REASON_OTHER_ADDRESS;
 }
 

@@ -309,6 +309,11 @@ static const struct row {
     {"moved back, as a second server knows", REGISTERED,
 	".100 pc; .101 pc; .100 pc",
 	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"the same, if that server comes first", REGISTERED,
+	".101 pc; .100 pc; .100 pc earliest",
+	.found = "pc .101 A other-address; pc .101 PTR other-address"},
+    {"changed reservation, with its PTR", RESERVED "; .8 PTR pc", ".8 pc",
+	.found = "pc .8 A blocked", .nunjudged = 2},
     {"changed reservation", RESERVED, ".8 pc",
 	.found = "pc .8 A previous; pc .8 PTR previous", .nunjudged = 2},
     {"reserved, and edited by hand", FORWARD, ".9 pc",
@@ -465,6 +470,8 @@ add_lease(struct judge *judge, const char *text)
 	lease->renewed_s = judge->leases.count;
 	if (strstr(text, "same-second") != NULL)
 		lease->renewed_s--;
+	if (strstr(text, "earliest") != NULL)
+		lease->renewed_s = 0;
 	for (i = 0; i < NELEMS(scopes); i++) {
 		if (lease_scope_contains(&judge->config.scopes[i],
 			&lease->address))
