@@ -375,9 +375,12 @@ is_claimed(struct judge *judge, const struct name *name,
 	    sizeof(struct lease *), compare_name);
 
 	for (; i < judge->nleases; i++) {
-		if (!name_eq(&judge->by_name[i]->name, name))
+		const struct lease *lease = judge->by_name[i];
+
+		if (!name_eq(&lease->name, name))
 			break;
-		if (identifies(judge, dhcid, judge->by_name[i], name))
+		if (lease->wants_address &&
+		    identifies(judge, dhcid, lease, name))
 			return true;
 	}
 	return false;
@@ -395,11 +398,13 @@ discard_lone_dhcid(struct judge *judge, const struct node *node, size_t target,
 	if (last == NULL || !read_dhcid(node, target, dhcid))
 		return false;
 	/*
-	 * Keep the name for its owner. Suppose that the host has moved during
-	 * an outage, and another client keeps asking for its name.
+	 * Keep the name for an owner on which all targets agree. Suppose that
+	 * the host has moved during an outage, and another client keeps asking
+	 * for its name.
 	 * Test: test_rules, "the owner keeps its name".
 	 */
-	if (is_claimed(judge, &node->name, dhcid))
+	if (last->targets == node->targets &&
+	    is_claimed(judge, &node->name, dhcid))
 		return false;
 	targets_add(&last->obsolete, target);
 	return true;
