@@ -43,16 +43,22 @@ repair_log_record(const struct snapshot *snapshot,
 	emit_record(action, &rr, reason);
 }
 
-/* Logs the other records of the RRset to which a finding's record is added. */
-static void
-emit_replaced(const struct snapshot *snapshot, const struct finding *finding)
+void
+repair_log_lease(const struct snapshot *snapshot, const struct finding *finding)
 {
+	char name[NAME_TEXT_MAX], address[ADDR_TEXT_MAX];
+	char subject[sizeof(name) + sizeof(address)];
+	const char *reason = finding_reason_text(finding->reason);
 	struct rr rr = finding_record(finding);
 	struct snapshot node = snapshot_find(snapshot, &rr.owner);
 	const struct snapshot_record *own =
 	    snapshot_match(node, rr.type, rr.rdata.base, rr.rdata.end);
 	size_t i;
 
+	snprintf(subject, sizeof(subject), "%s %s",
+	    name_text(&finding->host, name),
+	    addr_host_text(&finding->address, address));
+	emit("sending", subject, reason);
 	for (i = 0; i < node.count; i++) {
 		const struct snapshot_record *record = &node.records[i];
 
@@ -60,25 +66,6 @@ emit_replaced(const struct snapshot *snapshot, const struct finding *finding)
 			continue;
 		rr.ttl = record->ttl;
 		rd_init(&rr.rdata, record->rdata, record->rdata_len);
-		emit_record("replacing", &rr,
-		    finding_reason_text(finding->reason));
+		emit_record("replacing", &rr, reason);
 	}
-}
-
-void
-repair_log_lease(const struct snapshot *snapshot,
-    const struct finding_list *list, const struct lease *lease)
-{
-	const struct finding *first = finding_of_lease(list, lease),
-			     *next = first;
-	const struct finding *end = list->findings + list->count;
-	char name[NAME_TEXT_MAX], address[ADDR_TEXT_MAX];
-	char subject[sizeof(name) + sizeof(address)];
-
-	snprintf(subject, sizeof(subject), "%s %s",
-	    name_text(&lease->name, name),
-	    addr_host_text(&lease->address, address));
-	emit("sending", subject, finding_reason_text(first->reason));
-	while (next < end && finding_is_same_host(first, next))
-		emit_replaced(snapshot, next++);
 }

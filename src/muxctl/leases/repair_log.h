@@ -14,9 +14,9 @@
  * the snapshot. The record has the format of a zone file (RFC 1035 5.1). */
 void repair_log_record(const struct snapshot *snapshot,
     const struct finding *finding, const char *action, const char *reason);
-/* Logs that a lease is sent again, and each A, AAAA or PTR record that its
- * update replaces. The sorted list must have a finding about the lease. */
+/* Logs that the lease of a finding is sent again, and each address record in
+ * the snapshot that its update replaces. */
 void repair_log_lease(const struct snapshot *snapshot,
-    const struct finding_list *list, const struct lease *lease);
+    const struct finding *finding);
 
 #endif

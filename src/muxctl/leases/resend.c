@@ -2,6 +2,7 @@
 #include "muxctl/leases/resend.h"
 
 #include "lib/base/mono.h"
+#include "lib/dns/reverse.h"
 #include "lib/net/sock.h"
 #include "muxctl/leases/array.h"
 #include "muxctl/leases/repair_log.h"
@@ -137,6 +138,23 @@ has_new_rival(const struct resend *resend, const struct lease *lease)
 	return false;
 }
 
+/* Returns whether a deletion at a lease's reverse name is still to be done. The
+ * lease's update would replace the DHCID that proves an address record stale.
+ */
+static bool
+awaits_deletion(const struct judge *judge, const struct lease *lease)
+{
+	struct name reverse = reverse_name(&lease->address);
+	struct snapshot node = snapshot_find(&judge->snapshot, &reverse);
+	size_t i;
+
+	for (i = 0; i < node.count; i++) {
+		if (!targets_is_empty(node.records[i].obsolete))
+			return true;
+	}
+	return false;
+}
+
 /* Sends a lease if it is still missing. Returns false if its server fails. */
 static bool
 send_entry(struct resend *resend, struct entry *entry)
@@ -145,7 +163,8 @@ send_entry(struct resend *resend, struct entry *entry)
 	const struct lease *lease = find_lease(&survey->judge, &entry->address);
 	struct kea_server *server;
 
-	if (!is_missing(&survey->judge, lease))
+	if (!is_missing(&survey->judge, lease) ||
+	    awaits_deletion(&survey->judge, lease))
 		return true;
 	server = &survey->servers[lease->scope->server];
 	resend->rivals.count = 0;
@@ -154,7 +173,8 @@ send_entry(struct resend *resend, struct entry *entry)
 		return survey->fail(server->path, server->error);
 	if (has_new_rival(resend, lease))
 		return true;
-	repair_log_lease(&survey->judge.snapshot, &survey->judge.found, lease);
+	repair_log_lease(&survey->judge.snapshot,
+	    finding_of_lease(&survey->judge.found, lease));
 	if (!kea_control_resend(server, &entry->address))
 		return survey->fail(server->path, server->error);
 	entry->is_in_flight = true;

@@ -385,20 +385,26 @@ def test_broken_zone_does_not_stop_the_others(make_site, fault):
                 if " PTR " in line] == [HOST]
 
 
-def test_syslog_has_what_a_lease_replaces(make_site, tmp_path):
-    """The PTR record is left because the deletion of its address has failed."""
-    def end_lease(sock):
-        site.kea.leases.clear()
-        return success({})
+def test_proof_outlasts_a_failed_deletion(make_site):
+    """The proof is the DHCID at the reverse name."""
     site = make_site()
     site.kea.leases = [lease(f"tv.{FORWARD}.") | {"cltt": 1 << 32}]
-    site.kea.faults["lease4-resend-ddns"] = end_lease
     site.break_forward_zone(fake.rcode(wire.REFUSED))
-    site.servers[0].edit(f"tv.{FORWARD}. 60 A {ADDRESS}",
-                         *kea_records.forward("client", f"tv.{FORWARD}."))
+    assert "to send again: 1" in site.run(*REPAIR, status=1).stdout
+    site.assert_unchanged()
+
+
+def test_syslog_has_only_the_address_that_is_replaced(make_site, tmp_path):
+    def end_leases(sock):
+        site.kea.leases.clear()
+        return success({})
+    site, new = make_site(), "192.0.2.101"
+    site.servers[0].edit(f"{HOST} 0 A", f"{HOST} 60 A {new}")
+    site.kea.leases = [lease(address=new) | {"cltt": 1 << 32}]
+    site.kea.faults["lease4-resend-ddns"] = end_leases
     lines = syslog_of(lambda: site.run(*REPAIR, status=0), tmp_path)
-    assert re.findall(r"replacing \S+ (.*);", "\n".join(lines)) == [
-        f"1200 IN PTR {HOST}"]
+    assert re.findall("replacing (.*);", "\n".join(lines)) == [
+        f"{HOST} 1200 IN A {ADDRESS}"]
 
 
 @pytest.mark.parametrize("fault, cause", [
