@@ -23,10 +23,10 @@ import mux
 import needs
 import wire
 from authority import Transfer, ZoneServer, name_text
-from daemon_util import syslog_of
+from daemon_util import Syslog, syslog_of
 from kea_updates import FORWARD, REVERSE
 from mux import muxctl
-from namespace import free_port
+from namespace import MOUNTS, free_port, private_dev, run_unshared
 
 pytestmark = pytest.mark.asan
 
@@ -418,6 +418,23 @@ def test_syslog_says_that_a_deletion_failed(make_site, tmp_path, fault, cause):
     assert [line.partition(" leases: ")[2] for line in lines[:2]] == [
         f"deleting {record}; its lease has ended",
         f"may not have deleted {record}; {cause}"]
+
+
+@pytest.mark.parametrize("reader", ["slow", "stalled"])
+def test_repair_waits_only_for_a_syslog_that_reads(make_site, tmp_path, reader):
+    """By default, Linux queues ten lines."""
+    def run():
+        private_dev(tmp_path)
+        with contextlib.closing(Syslog()) as syslog, subprocess.Popen(
+                [mux.CTL, *site.words, *REPAIR]) as process:
+            for name in names if reader == "slow" else ():
+                syslog.wait(name)
+                threading.Event().wait(0.05)  # sets the rate of the reader
+            assert process.wait(LIMIT_S) == 0
+    site, names = make_site(), [f"x{n}.{FORWARD}." for n in range(10, 40)]
+    site.edit(*(kea_records.dhcid_record(name, "x", name) for name in names))
+    run_unshared(MOUNTS, run)
+    assert not site.types()
 
 
 REMOTE = dict(sources="192.0.2.21")
