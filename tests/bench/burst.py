@@ -23,8 +23,8 @@ from daemon_util import wait_for
 from kea import Kea, address_of, name_of
 from real import parse_args, wait_in_sync
 from relay import Link
-from servers import KINDS
-from sync_rig import PowerDNS
+from servers import BASE_CLASSES
+from sync_rig import CachingPowerDNS
 
 TARGETS = 2
 MAX_INFLIGHT = 64  # Kea works on 32, and more can overflow its socket
@@ -35,7 +35,7 @@ RECORDS_PER_HOST = 4  # AAAA, PTR, and a DHCID beside each
 STEPS = ("add", 1200), ("add", 1800), ("remove", 1800)
 
 
-class Case(NamedTuple):
+class BurstCase(NamedTuple):
     kind: str
     kea_timeout_ms: int
     fsync_ms: int = 0
@@ -46,18 +46,18 @@ class Case(NamedTuple):
     entries: int = 1  # for ddns-mux in Kea's dns-servers
 
 
-CASES = {"pdns": Case("pdns", 2000, fsync_ms=120),
-         "bind": Case("bind", 2000, fsync_ms=50),
-         "knot": Case("knot", 500, fsync_ms=300),
-         "distant": Case("knot", 500, round_trip_s=0.12),
-         "lossy": Case("bind", 2000, loss=0.02),
-         "tuned": Case("bind", 2000, loss=0.02, timeout_ms=1500),
-         "sql": Case("pdns", 4000, statement_us=6500, entries=5),
-         "sql-0.7": Case("pdns", 2000, statement_us=6500, entries=10),
-         "sql-5": Case("pdns", 4000, statement_us=5000, entries=5),
-         "sql-10": Case("pdns", 4000, statement_us=10000, entries=5),
-         "sql-tuned": Case("pdns", 12000, statement_us=10000, entries=5,
-                           timeout_ms=15000)}
+CASES = {"pdns": BurstCase("pdns", 2000, fsync_ms=120),
+         "bind": BurstCase("bind", 2000, fsync_ms=50),
+         "knot": BurstCase("knot", 500, fsync_ms=300),
+         "distant": BurstCase("knot", 500, round_trip_s=0.12),
+         "lossy": BurstCase("bind", 2000, loss=0.02),
+         "tuned": BurstCase("bind", 2000, loss=0.02, timeout_ms=1500),
+         "sql": BurstCase("pdns", 4000, statement_us=6500, entries=5),
+         "sql-0.7": BurstCase("pdns", 2000, statement_us=6500, entries=10),
+         "sql-5": BurstCase("pdns", 4000, statement_us=5000, entries=5),
+         "sql-10": BurstCase("pdns", 4000, statement_us=10000, entries=5),
+         "sql-tuned": BurstCase("pdns", 12000, statement_us=10000, entries=5,
+                                timeout_ms=15000)}
 
 
 class BadLink(Link):
@@ -87,7 +87,7 @@ def wrong_hosts(server, hosts, change, ttl):
     return {host for host in hosts if not is_right(host)}
 
 
-class Site:
+class BurstSite:
     """Kea with one name server, or with ddns-mux and TARGETS of them."""
 
     def __init__(self, stack, library, case, binary, is_synced):
@@ -97,7 +97,7 @@ class Site:
         self.case, self.is_synced = case, is_synced
         self.storage = enter(shim.controlled(library))
         # The default caches of PowerDNS save it many statements.
-        kind = PowerDNS if case.statement_us else KINDS[case.kind]
+        kind = CachingPowerDNS if case.statement_us else BASE_CLASSES[case.kind]
         self.servers = [
             enter(self.storage.preload(kind(directory / f"t{i}", [key])))
             for i in range(TARGETS if binary else 1)]
@@ -151,7 +151,7 @@ def measure(library, case, count, setup):
     again on fast storage before the next step."""
     counts = []
     with contextlib.ExitStack() as stack:
-        site = Site(stack, library, case, *setup)
+        site = BurstSite(stack, library, case, *setup)
         for change, ttl in STEPS:
             wrong = site.step(range(count), change, ttl, is_slow=True)
             counts.append(len(wrong))

@@ -5,7 +5,7 @@ import shutil
 
 import servers
 from namespace import free_port
-from pdns_backends import MariaDB, SqlPowerDNS, run
+from pdns_backends import MariaDB, SqlPowerDNS, output_of
 
 PROVIDER = "/usr/lib/galera/libgalera_smm.so"
 CLUSTER = "bench"
@@ -16,7 +16,7 @@ class DurableMariaDB(MariaDB):
         return [*super().command(), "--innodb-flush-log-at-trx-commit=1"]
 
 
-class Node(DurableMariaDB):
+class GaleraNode(DurableMariaDB):
     """Starts a cluster, or joins that of the first node, with rsync."""
 
     if os.geteuid() == 0:
@@ -29,8 +29,8 @@ class Node(DurableMariaDB):
 
     def configure(self):
         shutil.chown(self.dir, self.USER)
-        run(servers.find_program("mariadb-install-db"), "--no-defaults",
-            f"--user={self.USER}", f"--datadir={self.dir}/data")
+        output_of(servers.find_program("mariadb-install-db"), "--no-defaults",
+                  f"--user={self.USER}", f"--datadir={self.dir}/data")
 
     def command(self):
         return [*super().command(), "--wsrep-on", "--binlog-format=ROW",
@@ -66,8 +66,8 @@ def start_cluster(stack, directory, key, prepare):
     """Starts two nodes and an arbitrator. Returns the PowerDNS of each node.
     prepare(node) is applied to each node before it starts."""
     enter = stack.enter_context
-    first_node = enter(prepare(Node()))
-    second_node = enter(prepare(Node(first_node)))
+    first_node = enter(prepare(GaleraNode()))
+    second_node = enter(prepare(GaleraNode(first_node)))
     enter(Arbitrator(directory / "garbd", first_node))
     first = enter(SqlPowerDNS(first_node, directory / "t0", [key]))
     second_node.sql("SET wsrep_sync_wait = 1; "

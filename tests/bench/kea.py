@@ -25,7 +25,7 @@ from galera import DurableMariaDB, start_cluster
 from pdns_backends import SqlPowerDNS
 from real import parse_args, ratio, wait_in_sync
 from relay import Link
-from servers import KINDS
+from servers import BASE_CLASSES
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 600.0
@@ -40,7 +40,7 @@ SERVER_KEY, KEA_KEY, SECOND_KEY = map(servers.random_key,
                                       ("server.", "kea.", "second."))
 
 
-class Case(NamedTuple):
+class KeaCase(NamedTuple):
     kind: str
     setups: tuple = ("direct", "sync")  # ratios are relative to the first
     fsync_ms: int = 0
@@ -50,15 +50,15 @@ class Case(NamedTuple):
 
 
 CASES = {
-    **{kind: Case(kind, ("direct", "control", "plain", "sync"))
-       for kind in KINDS},
-    **{f"{kind}-slow": Case(kind, fsync_ms=20) for kind in KINDS},
-    "mariadb": Case("mariadb", ("direct", "control", "sync")),
-    "galera": Case("mariadb", ("galera", "sync")),
-    "galera-slow": Case("mariadb", ("galera", "sync"), fsync_ms=20),
-    "lone": Case("pdns", inflight=1),
-    "distant": Case("pdns", round_trip_s=0.1),
-    "beside": Case("pdns", inflight=1, is_beside_burst=True)}
+    **{kind: KeaCase(kind, ("direct", "control", "plain", "sync"))
+       for kind in BASE_CLASSES},
+    **{f"{kind}-slow": KeaCase(kind, fsync_ms=20) for kind in BASE_CLASSES},
+    "mariadb": KeaCase("mariadb", ("direct", "control", "sync")),
+    "galera": KeaCase("mariadb", ("galera", "sync")),
+    "galera-slow": KeaCase("mariadb", ("galera", "sync"), fsync_ms=20),
+    "lone": KeaCase("pdns", inflight=1),
+    "distant": KeaCase("pdns", round_trip_s=0.1),
+    "beside": KeaCase("pdns", inflight=1, is_beside_burst=True)}
 
 
 def name_of(host):
@@ -111,7 +111,7 @@ class Kea:
         return time.perf_counter() - start_s
 
 
-class Site:
+class KeaSite:
     """One set-up of a case. binary is the ddns-mux, if it has one."""
 
     def __init__(self, stack, library, case, setup, binary):
@@ -146,7 +146,7 @@ class Site:
         if self.case.kind == "mariadb":
             database = enter(self.on_storage(DurableMariaDB()))
             return enter(SqlPowerDNS(database, directory, [SERVER_KEY]))
-        server = KINDS[self.case.kind](directory, [SERVER_KEY])
+        server = BASE_CLASSES[self.case.kind](directory, [SERVER_KEY])
         return enter(self.on_storage(server))
 
     def on_storage(self, server):
@@ -215,9 +215,10 @@ def start_sites(stack, library, case, programs):
     sites = {}
     for setup in case.setups:
         binary = programs["ddns-mux"] if setup in ("plain", "sync") else None
-        sites[setup] = Site(stack, library, case, setup, binary)
+        sites[setup] = KeaSite(stack, library, case, setup, binary)
     if "other" in programs:
-        sites["other"] = Site(stack, library, case, "sync", programs["other"])
+        sites["other"] = KeaSite(stack, library, case, "sync",
+                                 programs["other"])
     return sites
 
 

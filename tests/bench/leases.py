@@ -21,7 +21,7 @@ import mux
 from dhcp_site import KEA_GROUP, Kea4, mac
 from namespace import free_port
 from real import memory_bytes, parse_args, ratio, synced_mux
-from servers import FORWARD, KINDS, dhcid
+from servers import BASE_CLASSES, FORWARD, dhcid
 from sync_rig import KEY
 
 SUBNET, REVERSE = ipaddress.ip_network("10.0.0.0/8"), "10.in-addr.arpa."
@@ -44,7 +44,7 @@ def start(enter, kind, count):
         zones[FORWARD].append(f"{name} A {SUBNET[n]}\n DHCID {digest}\n")
         zones[REVERSE].append(f"{pointer}. PTR {name}\n DHCID {digest}\n")
     directory = pathlib.Path(enter(tempfile.TemporaryDirectory()))
-    pair = [KINDS[kind](directory / name, [KEY], zones) for name in "ab"]
+    pair = [BASE_CLASSES[kind](directory / name, [KEY], zones) for name in "ab"]
     for server in pair:
         for zone, lines in zones.items():
             server.load("".join(lines), zone)

@@ -15,7 +15,7 @@ LOG_LINES = 3  # log lines to show when a trial fails
 
 
 @dataclasses.dataclass
-class Result:
+class TrialResult:
     """The result of a trial. lost: updates without a response; missing:
     acknowledged updates that a target did not receive."""
     cpu_us: float
@@ -74,7 +74,7 @@ class Bench:
             counts = sink.counts()
             log = [line for line in program.log
                    if "statistics: " in line or ": warning: " in line]
-            return self.check(kind, ntargets, got, Result(
+            return self.check(kind, ntargets, got, TrialResult(
                 cpu_us=cpu * 1e6 / max(got["responses"], 1),
                 rate=got["in_time"] * 1e3 / self.milliseconds,
                 lost=warm["sent"] - warm["responses"] + got["sent"] -

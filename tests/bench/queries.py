@@ -17,7 +17,7 @@ import mux
 import servers
 from programs import dnsdist
 from real import cpu_s, parse_args, ratio
-from servers import KINDS
+from servers import BASE_CLASSES
 
 SECONDS, OUTSTANDING = 2, 8
 SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
@@ -41,8 +41,8 @@ def measure(kind, args):
             tempfile.TemporaryDirectory()))
         file = directory / "queries"
         file.write_text(f"{servers.FORWARD} SOA\n")
-        server = stack.enter_context(KINDS[kind](directory / kind,
-                                                 [SERVER_KEY]))
+        server = stack.enter_context(BASE_CLASSES[kind](directory / kind,
+                                                        [SERVER_KEY]))
         proxy = stack.enter_context(
             dnsdist(directory / "dnsdist", f"{servers.HOST}:{server.port}"))
         setups = {"dnsdist": (proxy.pids, proxy.port, SERVER_KEY)}

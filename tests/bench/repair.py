@@ -16,7 +16,7 @@ import mux
 import programs
 import servers
 from real import parse_args, ratio, synced_mux, wait_in_sync
-from servers import KINDS
+from servers import BASE_CLASSES
 
 BUILD = pathlib.Path(mux.BINARY).parent
 KEY = programs.CLIENT_KEY
@@ -34,7 +34,7 @@ def measure(kind, names, binary):
     from its start, when the zones are small and the server is fastest."""
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
-        *targets, control = (stack.enter_context(KINDS[kind](
+        *targets, control = (stack.enter_context(BASE_CLASSES[kind](
             f"{directory}/{i}", [servers.random_key("mux."), KEY], zones=ZONES))
             for i in range(3))
         daemon = stack.enter_context(synced_mux(targets, KEY, binary))

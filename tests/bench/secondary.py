@@ -21,7 +21,7 @@ import dns.query
 import servers
 from real import parse_args, synced_mux
 from replication import PAIRS, replicating_pair
-from servers import FORWARD, HOST, KINDS, send_update
+from servers import BASE_CLASSES, FORWARD, HOST, send_update
 
 KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
 # Updates per round, and the range of their intervals in seconds. The intervals
@@ -92,7 +92,7 @@ def start_setups(stack, kind, programs):
     directory = stack.enter_context(tempfile.TemporaryDirectory())
     setups = {}
     for label, binary in programs.items():
-        pair = [stack.enter_context(KINDS[kind](
+        pair = [stack.enter_context(BASE_CLASSES[kind](
             f"{directory}/{label}{i}", [MUX_KEY], [FORWARD])) for i in range(2)]
         port = stack.enter_context(synced_mux(pair, KEY, binary)).tcp[1]
         setups[label] = Setup(pair, port, port)

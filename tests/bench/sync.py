@@ -27,8 +27,8 @@ from mux import muxctl
 from pdns_backends import MariaDB, PostgreSQL, SqlPowerDNS
 from real import parse_args, synced_mux, wait_in_sync
 from servers import FORWARD, REVERSE6, send_update
-from sync_rig import (CLASSES, CLIENT_KEY, DAY_S, HOUR_S, KEY, Daemon, claim,
-                      lookup, marker, renew, stamp)
+from sync_rig import (CLIENT_KEY, DAY_S, HOUR_S, KEY, RIG_CLASSES, Daemon,
+                      claim, lookup, marker, renew, stamp)
 
 DEFAULTS = {"client_deadline_ms": 400}  # the harness would raise it
 LIMIT_S = 180
@@ -80,7 +80,7 @@ def repeated(action, interval_s):
         thread.join()
 
 
-class Site(contextlib.ExitStack):
+class SyncSite(contextlib.ExitStack):
     """Two servers, and what is started for them."""
 
     def __init__(self, binary):
@@ -91,7 +91,7 @@ class Site(contextlib.ExitStack):
 
     def start_servers(self, records="", zones=(FORWARD,), kind="pdns"):
         for name in "pdns-1", "pdns-2":
-            server = CLASSES[kind](self.dir / name, [KEY], zones)
+            server = RIG_CLASSES[kind](self.dir / name, [KEY], zones)
             server.name = name
             server.load(records, zones[0])
             self.servers.append(self.enter_context(server))
@@ -256,7 +256,7 @@ def tree_cpu_s(pid):
 def release_leases(binary, make_server, databases, leases):
     """Yields the results of removals one by one, and at once. The first
     compare CPU time fairly: after a timeout Kea skips the rest of a request."""
-    with Site(binary) as site:
+    with SyncSite(binary) as site:
         records, targets = leased_zones(leases), []
         for name in "pdns-1", "pdns-2":
             server = make_server(site.dir / name, [KEY], tuple(records))
@@ -288,7 +288,7 @@ def release_leases(binary, make_server, databases, leases):
 
 def release(site, args, dbms=None):
     """Kea removes leases, without and with doc/SERVERS.md 1.4."""
-    kinds, databases = (CLASSES["pdns"], CLASSES["tuned-pdns"]), []
+    kinds, databases = (RIG_CLASSES["pdns"], RIG_CLASSES["tuned-pdns"]), []
     if dbms:
         databases = [site.enter_context(dbms())]
         kinds = [functools.partial(SqlPowerDNS, *databases, is_tuned=is_tuned)
@@ -318,7 +318,7 @@ def main():
                       stamps=[30000], leases=[5000])
     for name, (label, binary) in itertools.product(args.kinds,
                                                    args.programs.items()):
-        with Site(binary) as site:
+        with SyncSite(binary) as site:
             for what, result in CASES[name](site, args):
                 print(f"{label:8}  load {os.getloadavg()[0]:4.1f}  {name}: "
                       f"{what}: {result}", flush=True)

@@ -10,7 +10,7 @@ import tempfile
 
 import servers
 from real import memory_bytes, plain_mux
-from servers import KINDS
+from servers import BASE_CLASSES
 from zones import loaded, transfer
 
 NAMES, ROUNDS = 100000, 25
@@ -24,7 +24,7 @@ def memory_mb(daemon, field):
 def main():
     print(f"{NAMES} names, {ROUNDS} rounds: medians, minimum and maximum ratio")
     print("  source      direct s  proxied s  ratio            MB before  peak")
-    for name in KINDS:
+    for name in BASE_CLASSES:
         with tempfile.TemporaryDirectory() as directory, \
                 loaded(name, directory, KEY, NAMES) as server, \
                 plain_mux([server], CLIENT_KEY, None) as daemon:

@@ -8,12 +8,12 @@ import dns.message
 import dns.tsig
 
 import servers
-from servers import KINDS
+from servers import BASE_CLASSES
 
 
 def loaded(kind, directory, key, names, zones=(servers.FORWARD,)):
     """Returns a server, not yet started, with that many hosts."""
-    server = KINDS[kind](directory, [key], zones)
+    server = BASE_CLASSES[kind](directory, [key], zones)
     server.load("".join(
         f"host-{i:07} A 10.{i >> 16}.{i >> 8 & 255}.{i & 255}\n"
         for i in range(names)))

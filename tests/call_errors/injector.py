@@ -59,7 +59,7 @@ VARYING = ("accept", "poll", "read", "recv", "recvmsg",
            "write")
 
 
-class Control(ctypes.Structure):
+class FailControl(ctypes.Structure):
     """struct control of fail.c."""
     _fields_ = [
         ("process", ctypes.c_uint32), ("function", ctypes.c_uint32),
@@ -116,9 +116,9 @@ def shared(injector):
     """Yields a Control, and the environment that preloads the injector."""
     with tempfile.NamedTemporaryFile(prefix="ddns-mux-fail.") as file:
         os.fchmod(file.fileno(), 0o666)
-        file.truncate(ctypes.sizeof(Control))
+        file.truncate(ctypes.sizeof(FailControl))
         mem = mmap.mmap(file.fileno(), 0)
-        yield Control.from_buffer(mem), {
+        yield FailControl.from_buffer(mem), {
             **os.environ, "LD_PRELOAD": str(injector),
             "FAIL_CONTROL": file.name, "ASAN_OPTIONS": SANITIZER,
             "MALLOC_PERTURB_": "165"}

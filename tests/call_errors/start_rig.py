@@ -8,10 +8,11 @@ import subprocess
 
 import mux
 from client import Closed, Tcp, Udp
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, check
 from injector import REPORTS, shared
 from mux import is_running
+from target_util import update
 
 TIMEOUT_S = 60.0
 # glibc does not check its allocations in this function, which is called only
@@ -21,7 +22,7 @@ EXCUSED = "getpwnam"
 SYMPTOM = r"worker \d+, pid \d+, exited with status"
 
 
-class Run:
+class StartTrial:
     """One start with a call that fails."""
 
     def __init__(self, injector, args, call=None):
@@ -96,7 +97,7 @@ def serve(log):
                               TIMEOUT_S).groups()
         response = None
         for _ in range(5):
-            request = update()
+            request = update("h1")
             with contextlib.suppress(Closed), \
                     connect((host, int(port))) as client:
                 if response := client.exchange(request, 2.0):

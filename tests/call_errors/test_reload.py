@@ -18,7 +18,7 @@ import mux
 from daemon_util import wait_for
 from injector import ERRORS, PARENT, REPORTS, Call
 from mux import muxctl
-from start_rig import SYMPTOM, Run, explained, serve
+from start_rig import SYMPTOM, StartTrial, explained, serve
 
 # The processes that a reload creates, in fork order.
 NEW_READER, NEW_WORKER = 3, 4
@@ -133,7 +133,8 @@ def check_recovers(run):
 
 @pytest.fixture(name="daemon")
 def fixture_daemon(injector, targets, tmp_path):
-    run = Run(injector, ["-d", "-f", str(tmp_path / "ddns-mux.conf")], NOTHING)
+    run = StartTrial(injector, ["-d", "-f", str(tmp_path / "ddns-mux.conf")],
+                     NOTHING)
     run.directory, run.targets, run.ntargets = tmp_path, targets, 1
     run.updates = 0
     write(run, 1)

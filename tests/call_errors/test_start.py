@@ -15,7 +15,7 @@ import needs
 import wire
 from injector import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
                       each)
-from start_rig import SYMPTOM, TIMEOUT_S, Run, explained, serve
+from start_rig import SYMPTOM, TIMEOUT_S, StartTrial, explained, serve
 
 USER = "nobody" if needs.IS_ROOT else ""
 
@@ -52,7 +52,7 @@ def check_clean_exit(run):
 def start(injector, file, call=None, pidfile=None):
     """Runs the daemon in the foreground; returns whether call was reached."""
     args = ["-d", "-f", file] + (["-p", str(pidfile)] if pidfile else [])
-    with Run(injector, args, call) as run:
+    with StartTrial(injector, args, call) as run:
         try:
             if run.is_ready():
                 serve(run.log)
@@ -69,7 +69,7 @@ def start(injector, file, call=None, pidfile=None):
 
 def counted_calls(injector, args, process, functions=ERRORS):
     """All calls of a start in which nothing fails."""
-    with Run(injector, args) as run:
+    with StartTrial(injector, args) as run:
         assert run.is_ready(), run.log.tail()
         return calls_of(run.control, process, functions)
 
@@ -100,7 +100,7 @@ DETACHED = ["chdir", "dup2", "fcntl", "fork", "open", "pipe", "read",
 
 
 def detach(injector, file, pidfile, call=None):
-    with Run(injector, ["-f", file, "-p", str(pidfile)], call) as run:
+    with StartTrial(injector, ["-f", file, "-p", str(pidfile)], call) as run:
         try:
             status = run.process.wait(TIMEOUT_S)
             if status == 0:
@@ -158,7 +158,7 @@ def test_check_prints_everything_or_exits_1(injector, tmp_path):
     file = full_configuration(tmp_path)
 
     def check_file(call=None):
-        with Run(injector, ["-nv", "-f", file], call) as run:
+        with StartTrial(injector, ["-nv", "-f", file], call) as run:
             try:
                 run.out.thread.join(TIMEOUT_S)
                 if run.process.wait(TIMEOUT_S) != 0:
@@ -186,7 +186,7 @@ def restart(injector, target, call, directory):
     """Kills the only worker, and checks that it is replaced although call
     fails."""
     file = configuration(directory, target)
-    with Run(injector, ["-d", "-f", file]) as run:
+    with StartTrial(injector, ["-d", "-f", file]) as run:
         try:
             assert run.is_ready()
             run.control.arm(call or Call(PARENT, "fork", 0, 0),

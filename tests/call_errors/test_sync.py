@@ -11,12 +11,12 @@ import wire
 from authority import ZoneServer
 from injector import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
 from mux import LONG_DEADLINE, Mux
-from update_rig import Rig
+from update_rig import UpdateRig
 
 SYNC_THREAD = TARGET_THREAD + 2
 
 
-class SyncedRig(Rig):
+class SyncedRig(UpdateRig):
     """One worker, and two targets of a synced zone."""
 
     def __enter__(self):

@@ -14,7 +14,7 @@ from expect import SIGNED, check
 from injector import (ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call,
                       calls_of, each)
 from mux import SHORT_MS
-from update_rig import SCENARIOS, Rig
+from update_rig import SCENARIOS, UpdateRig
 
 N_MAX = 100
 
@@ -44,7 +44,7 @@ def every_call(rig, thread):
 @pytest.mark.parametrize("thread", [MAIN_THREAD, TARGET_THREAD],
                          ids=["main-thread", "target-thread"])
 def test_no_failure_causes_a_wrong_response(injector, scenario, thread):
-    with Rig(injector, scenario) as rig:
+    with UpdateRig(injector, scenario) as rig:
         rig.serve_normally()
         before = rig.descriptors()
         assert every_call(rig, thread) > 15
@@ -58,14 +58,14 @@ def test_no_failure_causes_a_wrong_response(injector, scenario, thread):
 def test_first_update_survives_any_failure(injector, scenario, thread):
     """Uses a new daemon per call, to cover one-time initialisation. Does not
     disconnect, because a health check may be in flight."""
-    with Rig(injector, scenario) as rig:
+    with UpdateRig(injector, scenario) as rig:
         rig.control.arm(Call(WORKER, "memory", 0, 0, thread),
                         reset_counts=True)
         rig.serve_next()
         calls = calls_of(rig.control, WORKER, thread=thread)
 
     def attempt(call):
-        with Rig(injector, scenario) as rig:
+        with UpdateRig(injector, scenario) as rig:
             rig.control.arm(call, reset_counts=True)
             rig.serve_next()
             has_failed = rig.control.has_failed
@@ -89,14 +89,14 @@ def serve_despite(rig, call):
 @pytest.mark.parametrize("error", [errno.EAGAIN, errno.EINTR, errno.ENOBUFS,
                                    errno.ENOMEM], ids=errno.errorcode.get)
 def test_transient_send_error_is_retried(injector, scenario, function, error):
-    with Rig(injector, scenario) as rig:
+    with UpdateRig(injector, scenario) as rig:
         serve_despite(rig, Call(WORKER, function, 1, error, TARGET_THREAD))
 
 
 def test_broken_connection_is_retried_immediately(injector):
     """After EPIPE, the update is resent on a new connection without waiting for
     another event."""
-    with Rig(injector, "udp to tcp") as rig:
+    with UpdateRig(injector, "udp to tcp") as rig:
         serve_despite(rig,
                       Call(WORKER, "send", 1, errno.EPIPE, TARGET_THREAD))
 
@@ -105,7 +105,7 @@ def test_broken_connection_is_retried_immediately(injector):
                                    errno.ENOBUFS], ids=errno.errorcode.get)
 def test_accept_backs_off(injector, error):
     """accept() is retried at most ten times a second; UDP is still served."""
-    with Rig(injector, "udp to udp") as rig:
+    with UpdateRig(injector, "udp to udp") as rig:
         rig.control.is_persistent = 1
         started = time.monotonic()
         rig.control.arm(Call(WORKER, "accept", 1, error),
@@ -131,7 +131,7 @@ def n_failing(rig, thread):
 
 
 def test_forged_response_is_never_accepted(injector):
-    with Rig(injector, "udp to udp", timeout_ms=SHORT_MS) as rig:
+    with UpdateRig(injector, "udp to udp", timeout_ms=SHORT_MS) as rig:
         rig.serve_normally()
         rig.one.reset(fake.custom_reply(key=fake.FOREIGN_KEY))
         for _ in n_failing(rig, TARGET_THREAD):
@@ -143,7 +143,7 @@ def test_forged_response_is_never_accepted(injector):
 
 
 def test_forged_update_is_never_forwarded(injector):
-    with Rig(injector, "udp to udp") as rig:
+    with UpdateRig(injector, "udp to udp") as rig:
         rig.serve_normally()
         rig.one.reset()
         for _ in n_failing(rig, MAIN_THREAD):

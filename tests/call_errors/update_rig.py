@@ -7,10 +7,11 @@ import time
 import fake
 import wire
 from client import Closed, Tcp, Udp
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, check
 from injector import REPORTS, WORKER, shared
 from mux import LONG_DEADLINE, Mux
+from target_util import update
 
 TIMEOUT_S = 20.0
 SCENARIOS = {
@@ -20,7 +21,7 @@ SCENARIOS = {
 }
 
 
-class Rig:
+class UpdateRig:
     """One worker, one target, and updates one at a time. An update may have to
     wait for the recovery from an injected failure."""
 

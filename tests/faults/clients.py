@@ -29,7 +29,7 @@ FORWARD_TTL = 300
 
 
 @dataclasses.dataclass(eq=False)
-class Message:
+class SentUpdate:
     """A signed update and its outcome."""
 
     mux: int
@@ -128,7 +128,7 @@ def make_update(prerequisites, records):
 # Clients
 
 
-class Client:
+class AsyncClient:
     def __init__(self, daemon, key, messages):
         self.daemon, self.server = daemon, daemon.address
         self.key, self.messages = key, messages
@@ -138,7 +138,7 @@ class Client:
 
     @contextlib.contextmanager
     def message(self, update):
-        begun = Message(self.daemon.number, update, time.time())
+        begun = SentUpdate(self.daemon.number, update, time.time())
         self.messages.append(begun)
         try:
             yield begun
@@ -172,7 +172,7 @@ def udp_socket():
     return udp
 
 
-class D2(Client):
+class D2(AsyncClient):
     def __init__(self, mode, *args):
         super().__init__(*args)
         self.mode = mode
@@ -217,7 +217,7 @@ class D2(Client):
                 break
 
 
-class Plain(Client):
+class Plain(AsyncClient):
     """nsupdate, with and without -v."""
 
     async def by_udp(self, update):

@@ -12,46 +12,46 @@ import dns.rdatatype
 import servers
 import wire
 from wire import ANY, CNAME, IN, NONE
-from zone import Record, apply_record
+from zone import ModelRecord, apply_record
 
 
 # Prerequisites
 
 
 def in_use(owner):
-    return Record(owner, ANY, ANY)
+    return ModelRecord(owner, ANY, ANY)
 
 
 def not_in_use(owner):
-    return Record(owner, ANY, NONE)
+    return ModelRecord(owner, ANY, NONE)
 
 
 def exists(owner, rtype):
-    return Record(owner, rtype, ANY)
+    return ModelRecord(owner, rtype, ANY)
 
 
 def absent(owner, rtype):
-    return Record(owner, rtype, NONE)
+    return ModelRecord(owner, rtype, NONE)
 
 
 def equals(owner, rtype, rdata):
-    return Record(owner, rtype, IN, 0, rdata)
+    return ModelRecord(owner, rtype, IN, 0, rdata)
 
 
 # Updates
 
 
 def add(owner, rtype, rdata, ttl):
-    return Record(owner, rtype, IN, ttl, rdata)
+    return ModelRecord(owner, rtype, IN, ttl, rdata)
 
 
 def delete(owner, rtype=ANY):
     """Deletes an RRset, or all RRsets of the name."""
-    return Record(owner, rtype, ANY)
+    return ModelRecord(owner, rtype, ANY)
 
 
 def delete_one(owner, rtype, rdata):
-    return Record(owner, rtype, NONE, 0, rdata)
+    return ModelRecord(owner, rtype, NONE, 0, rdata)
 
 
 class Update(NamedTuple):
@@ -163,7 +163,7 @@ def parse(data):
         rdata = data[at + 10:at + 10 + size]
         if rdata and rtype in (CNAME, wire.PTR):
             rdata = wire.name(read_name(data, at + 10, seen)[0])
-        records.append(Record(owner, rtype, rclass, ttl, rdata))
+        records.append(ModelRecord(owner, rtype, rclass, ttl, rdata))
         at += 10 + size
     return Update(zone, tuple(records[:first]), tuple(records[first:]))
 

@@ -28,7 +28,8 @@ from clients import FORWARD_TTL, make_update
 from history import History, Loss, Start, Write
 from plan import (EDITS, MAX_SKEW_S, MAX_STEPS, PRINTERS, REFUSED_NAME, SECONDS,
                   WRONG_STEPS)
-from relay import HOST, Relay, is_update
+from relay import Relay, is_update
+from servers import HOST
 from updates import add, delete
 
 MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
@@ -91,7 +92,7 @@ class Clock:
         self.shim.wall_s = offset_s
 
 
-class PowerDNS(servers.PowerDNS):
+class SmallPowerDNS(servers.PowerDNS):
     TEMPLATE = servers.PowerDNS.TEMPLATE + """\
 zone-cache-refresh-interval=0
 domain-metadata-cache-ttl=0
@@ -122,7 +123,8 @@ max-packet-cache-entries=1024
                            (zone not in self.zones, row))
 
 
-KINDS = {"PowerDNS": PowerDNS, "Knot": servers.Knot, "Bind": servers.Bind}
+SERVER_CLASSES = {"PowerDNS": SmallPowerDNS, "Knot": servers.Knot,
+                  "Bind": servers.Bind}
 
 
 class Proxy(Relay):
@@ -168,7 +170,8 @@ class Target:
     def __init__(self, world, number, kind):
         self.name, self.number = f"{kind.lower()}-{number + 1}", number
         self.history, self.clock = world.history, world.clock
-        self.server = KINDS[kind](os.path.abspath(self.name), [MUX_KEY])
+        self.server = SERVER_CLASSES[kind](os.path.abspath(self.name),
+                                           [MUX_KEY])
         self.server.port = SERVER_PORT + number
         if world.plan.soak_s:
             self.server.environment = lambda: self.clock.environment
@@ -278,7 +281,7 @@ class Target:
         return found
 
 
-class Daemon:
+class MuxHost:
     """A mux, with its own clock and state directory, across restarts."""
 
     def __init__(self, world, number, skew_s):
@@ -603,7 +606,7 @@ class World:
         self.step = self.highest_step = 0  # of correct clocks; of any clock
         self.clock = Clock("servers.shim")
         self.targets = [Target(self, *t) for t in enumerate(plan.servers)]
-        self.daemons = [Daemon(self, *d) for d in enumerate(plan.skews_s)]
+        self.daemons = [MuxHost(self, *d) for d in enumerate(plan.skews_s)]
         self.proxies = [p for target in self.targets for p in target.proxies]
 
     async def start(self):

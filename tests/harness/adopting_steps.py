@@ -6,8 +6,8 @@ import re
 
 import guide
 import lived_in
-from guide_site import MUX_CONF, ZONES, one_more_target, steps_to_add
-from lived_in import NEW, NS1, NS2, NS3, SECRETS, records
+from guide_site import GUIDE_ZONES, MUX_CONF, one_more_target, steps_to_add
+from lived_in import NEW, NS1, NS2, NS3, SECRETS, records_at
 from site_check import verdicts
 from sync_rig import eventually
 
@@ -29,7 +29,7 @@ def merged(old, part):
         old = re.sub(r"(?s)\b(types|names) = .*?;", "", old)
         return old.replace("sources =", part + "sources =")
     if part.startswith("type primary"):
-        return old.replace(lived_in.BIND_SECONDARY, part, len(ZONES))
+        return old.replace(lived_in.BIND_SECONDARY, part, len(GUIDE_ZONES))
     if part.startswith("dnssec-policy"):
         head = 'zone "example.org" {\n'
         return old.replace(head, head + part)
@@ -42,7 +42,7 @@ def merged(old, part):
         for head, body in re.findall(r"(.*domain: .*\n)(.*\n)", part):
             old = old.replace(head, head + body)
         return old.replace("zone:\n", include + "zone:\n")
-    for zone in ZONES:
+    for zone in GUIDE_ZONES:
         old = old.replace(lived_in.BIND_UPDATES[zone], "")
     for head, body in re.findall(r"(?ms)^(zone .*?\n)(.*?)^};", part):
         old = old.replace(head, head + body)
@@ -58,7 +58,7 @@ def steps_for_ns2(number):
 
 
 def owners(site, address):
-    return {owner for owner, *_ in records(site, address)}
+    return {owner for owner, *_ in records_at(site, address)}
 
 
 def follow_blocks(site, blocks):
@@ -216,7 +216,7 @@ class KnotSigning(Signing):
     def promote(self):
         self.site.host("ns2").run(f"cp {KNOT_CONF} before")
         self.site.edit(KNOT_CONF, lambda old: old.replace(
-            lived_in.KNOT_SECONDARY, "", len(ZONES)), "ns2")
+            lived_in.KNOT_SECONDARY, "", len(GUIDE_ZONES)), "ns2")
         self.do(self.turn_on[0], *self.allow)
 
     def demote(self):

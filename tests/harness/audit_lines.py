@@ -5,7 +5,7 @@ import re
 FIELD = r' ([^ ="]+)=(?:"((?:[^"\\]|\\["\\])*)"|([^ ="]+))'
 
 
-def parse(log_lines):
+def entries(log_lines):
     """Returns a dict for each record, with its parts joined."""
     records = {}
     for line in log_lines:

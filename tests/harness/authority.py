@@ -13,7 +13,7 @@ from client import TIMEOUT_S, framed
 from fake import FakeTarget, healthy
 from wire import (ANY, AXFR, IN, IXFR, NOERROR, NOTAUTH, NXDOMAIN, REFUSED, SOA,
                   ZONE, rr)
-from zone import Record, Zone, evaluate
+from zone import ModelRecord, Zone, evaluate
 
 SOA_RR = rr(ZONE, SOA, ttl=3600, rdata=b"\0\0" + bytes(20))
 NS_RR = rr(ZONE, wire.NS, ttl=3600, rdata=wire.name("ns.example.net"))
@@ -91,8 +91,8 @@ def decoded(r, section):
             return None
         return dns.rdata.from_wire(IN, record.rtype, r.data, record.end - size,
                                    size)
-    return [Record(name_text(record.owner), record.rtype, record.rclass,
-                   record.ttl, rdata(record)) for record in section]
+    return [ModelRecord(name_text(record.owner), record.rtype, record.rclass,
+                        record.ttl, rdata(record)) for record in section]
 
 
 def encoded(record):
@@ -129,7 +129,7 @@ class ZoneServer(FakeTarget):
             owner, ttl, rtype, *text = line.split(None, 3)
             rdata = dns.rdata.from_text(IN, rtype, *text) if text else None
             found = self.zone_of(owner)
-            self.zones[found.origin] = found.updated([Record(
+            self.zones[found.origin] = found.updated([ModelRecord(
                 owner, dns.rdatatype.from_text(rtype), IN if text else ANY,
                 int(ttl), rdata)])
 

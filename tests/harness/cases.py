@@ -14,13 +14,13 @@ import mux
 import oracle
 import wire
 from expect import Response, check
+from wire import HALF_KEY
 
 LONG_ZONE = wire.long_name(255, "long.test")
 LONG_KEY = wire.Key(wire.long_name(255, "key.test"), b"L" * 64, "hmac-sha512")
 ZONE_KEY = wire.Key("example.test.", b"Z" * 32)  # named like the zone
 OTHER_KEY = wire.Key("other.example.", b"O" * 32)  # only other.test
 NEAR_KEY = wire.Key("near.example.", b"N" * 32)  # only from 127.0.0.9
-HALF_KEY = wire.Key("half.example.", b"H" * 32)  # accepts 16-octet MACs
 TARGET_ZONES = ["example.test", "other.test", "another.test", "long.test"]
 
 
@@ -88,7 +88,7 @@ def same_update(copy, request):
     oracle.check_forwarded(copy.data, copy.target.key, request)
 
 
-def run(env, case, source=None):
+def run_case(env, case, source=None):
     """Runs a case; returns the response and the forwarded updates."""
     env.target.reset()
     request = case.make() if callable(case.make) else case.make

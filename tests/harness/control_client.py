@@ -5,11 +5,11 @@ import json
 import socket
 import subprocess
 
-import kea_updates
-from client import TIMEOUT_S
+from client import TIMEOUT_S, Tcp
 from daemon_util import wait_for
+from expect import SIGNED, check
 from mux import muxctl
-from servers import send_update
+from wire import ZONE, address, message, sign
 
 REQUEST_SIZE = 512
 
@@ -21,7 +21,7 @@ def connect(daemon):
     return peer
 
 
-def request(text):
+def encode_command(text):
     return text.encode().ljust(REQUEST_SIZE, b"\0")
 
 
@@ -43,16 +43,17 @@ def ctl_json(daemon, *words, status=0):
     return json.loads(done.stdout, object_pairs_hook=unique)
 
 
-def zones(daemon, status=None):
+def zone_status(daemon, status=None):
     """The status of the forward zone, by target."""
     found = json.loads(daemon.ctl("--json", status=status))["zones"]
     return {z["target"]: z for z in found
-            if z["zone"].startswith(kea_updates.FORWARD)}
+            if z["zone"].startswith(ZONE)}
 
 
-def add(port, key, name):
-    assert send_update(port, key, [f"add {name} 60 A 192.0.2.1"],
-                       kea_updates.FORWARD) == "NOERROR"
+def add_address(port, key, label):
+    request = sign(message(updates=[address(f"{label}.{ZONE}")]), key)
+    with Tcp(("127.0.0.1", port)) as client:
+        check(client.exchange(request), request, SIGNED(), key)
 
 
 def refused_waits(daemon, stack, count, **user):

@@ -10,21 +10,16 @@ import socket
 import time
 
 import mux
-import wire
 from client import TIMEOUT_S, Udp
 from expect import SIGNED, check
 from namespace import MOUNTS, free_port, private_dev, run_unshared
-from wire import address, golden, sign
+from wire import golden, sign
 
 POLL_S = 0.01
 
 
-def update(owner="h1"):
-    return sign(golden(updates=[address(f"{owner}.{wire.ZONE}")]))
-
-
 def assert_responds(server, transport=Udp, **more):
-    request = update()
+    request = sign(golden())
     with transport(server, **more) as client:
         check(client.exchange(request), request, SIGNED())
 

@@ -22,13 +22,13 @@ import time
 import needs
 from client import TIMEOUT_S
 from daemon_util import wait_for
+from key_cases import KEA_KEY
 from mux import muxctl
 from namespace import free_port
 from servers import (FORWARD, HOST, REVERSE6, ZONES, ExportedKeaD2, KeaD2,
-                     Server, find_program, random_key, unconfined)
+                     Server, find_program, unconfined)
 from sync_rig import KEY, QUICK_START, data, eventually
 
-KEA_KEY = random_key("kea.")
 KEA_GROUP = {**KEA_KEY.config(), "zones": ZONES, "leases_only": True,
              "types": ["default", "DHCID"]}
 KEA_USER = "_kea"  # of Debian's packages
@@ -274,7 +274,7 @@ class Tee(socketserver.UDPServer):
                                      self.sent[d2])), set())
 
 
-def records(server):
+def all_data(server):
     return set().union(*(data(server, zone) for zone in server.zones))
 
 
@@ -326,7 +326,8 @@ class DhcpSite:
         """With "available", D2 can finish before a slower server's write."""
         first, *others = self.rig.servers
         eventually(lambda: {line for other in others
-                            for line in records(other) ^ records(first)}, set())
+                            for line in all_data(other) ^ all_data(first)},
+                   set())
 
     @contextlib.contextmanager
     def outage(self):
@@ -361,13 +362,13 @@ class DhcpSite:
     def assert_no_repair(self, *options, status=0):
         """--repair changes no record. Returns its output."""
         self.wait_equal()
-        with self.rig.unchanged(records):
+        with self.rig.unchanged(all_data):
             return self.repair(*options, status=status)
 
     def assert_like_control(self, except_type=None):
-        expected = records(self.rig.control)
+        expected = all_data(self.rig.control)
         eventually(lambda: {(server.name, line) for server in self.rig.servers
-                            for line in records(server) ^ expected
+                            for line in all_data(server) ^ expected
                             if line.split()[2] != except_type}, set())
 
     def edit(self, *lines, zone=FORWARD):

@@ -7,7 +7,6 @@ import json
 import os
 
 import dns.message
-import dns.query
 import dns.rcode
 import dns.tsig
 import dns.update
@@ -17,10 +16,10 @@ import mux
 from daemon_util import wait_for
 from namespace import free_port
 from servers import FORWARD, HOST, random_key, without_metadata
+from sync_rig import CLIENT_KEY
 
-KEY = random_key("client.")
 # Several limits are lower for each key once there is a second one.
-KEYS = [KEY, random_key("other-client.")]
+CLIENT_KEYS = [CLIENT_KEY, random_key("other-client.")]
 # For updates that cost PowerDNS a second or two of CPU time, which can take far
 # longer than the default timeout on a loaded host.
 SLOW_MS = 60000
@@ -29,31 +28,31 @@ each_mode = pytest.mark.parametrize("sync", [False, True],
                                     ids=["plain", "sync"])
 
 
-def signed(message, key=KEY):
+def signed(message, key=CLIENT_KEY):
     message.use_tsig(dns.tsig.Key(key.name, key.secret, key.algorithm))
     return message
 
 
-def add(*hosts, zone=FORWARD, key=KEY):
+def add(*hosts, zone=FORWARD, key=CLIENT_KEY):
     message = signed(dns.update.Update(zone), key)
     for host in hosts:
         message.add(host, 300, "A", "192.0.2.1")
     return message
 
 
-def query(name=FORWARD, kind="SOA", key=KEY):
+def query(name=FORWARD, kind="SOA", key=CLIENT_KEY):
     return signed(dns.message.make_query(name, kind), key)
 
 
-def exchange(port, message, by="tcp"):
+def response_to(port, message, by="tcp"):
     return getattr(dns.query, by)(message, HOST, SLOW_MS / 1000, port)
 
 
 def send(port, message, by="tcp"):
-    return dns.rcode.to_text(exchange(port, message, by).rcode())
+    return dns.rcode.to_text(response_to(port, message, by).rcode())
 
 
-def rcode(response):
+def rcode_of(response):
     return dns.rcode.to_text(response[3] & 15)
 
 
@@ -77,10 +76,10 @@ class Site:
         self.stack, self.daemon, self.port = stack, None, free_port()
         self.control, *self.targets = self.servers = [
             stack.enter_context(kind(directory / key.name, [key], [FORWARD]))
-            for key in (KEY, random_key("one."), random_key("two."))]
+            for key in (CLIENT_KEY, random_key("one."), random_key("two."))]
         self.ports = (self.control.port, self.port)
 
-    def start(self, sync=False, groups=None, keys=KEYS, **settings):
+    def start(self, sync=False, groups=None, keys=CLIENT_KEYS, **settings):
         if sync:
             settings["sync_zones"] = [FORWARD]
         self.daemon = self.stack.enter_context(mux.Mux(

@@ -22,8 +22,8 @@ PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(?:#+ )?(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")
 SECRET = re.compile(r"SECRET== with the secret in (\S+\.key)")
-KINDS = ("figure", "log", "commands", "whole", "part")
-FIGURE, LOG, COMMANDS, WHOLE, PART = KINDS
+BLOCK_KINDS = ("figure", "log", "commands", "whole", "part")
+FIGURE, LOG, COMMANDS, WHOLE, PART = BLOCK_KINDS
 
 
 class Command(NamedTuple):
@@ -102,7 +102,7 @@ def split(lines):
     return parts
 
 
-def read(name):
+def read_blocks(name):
     """Returns the blocks of a guide, in order."""
     where, paragraph, lines, found = f"{name} 0", [], [], []
     before = ""
@@ -121,7 +121,7 @@ def read(name):
     return found
 
 
-GUIDES = {name: read(name) for name in NAMES}
+GUIDES = {name: read_blocks(name) for name in NAMES}
 
 
 def section(name):

@@ -30,7 +30,7 @@ ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11",
              "ns1": "192.0.2.31", "ns2": "192.0.2.32", "ns3": "192.0.2.33"}
 # Prompts that stand for several hosts
 BOTH = {"pdns": ("pdns-1", "pdns-2"), "both": ("kea", "kea-2")}
-ZONES = ("example.org", "2.0.192.in-addr.arpa")
+GUIDE_ZONES = ("example.org", "2.0.192.in-addr.arpa")
 MUX_CONF = "/etc/ddns-mux/ddns-mux.conf"
 D2_CONF = "/etc/kea/kea-dhcp-ddns.conf"
 D2_SECRET = "/etc/kea/ddns.secret"
@@ -41,7 +41,7 @@ UPDATE_TIMEOUT_S = 6  # as long as Kea tries one entry of dns-servers
 
 # Prerequisites of the guides: servers that have the zones but allow no updates
 # by ddns-mux yet, and the installation described in README.
-BEFORE = {
+PREREQUISITES = {
     "kea": """rm -rf /var/lib/ddns-mux # of a daemon that was tried here
               useradd --system --home-dir /nonexistent _ddns-mux
               install -d -o root -g _ddns-mux -m 750 /etc/ddns-mux
@@ -51,7 +51,7 @@ BEFORE = {
                    /var/lib/powerdns/pdns.sqlite3 >/etc/powerdns/pdns.d/db.conf
                sqlite3 /var/lib/powerdns/pdns.sqlite3 \
                    </usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql
-               for zone in """ + " ".join(ZONES) + """; do
+               for zone in """ + " ".join(GUIDE_ZONES) + """; do
                    pdnsutil create-zone $zone ns.example.net
                    pdnsutil set-meta $zone TSIG-ALLOW-DNSUPDATE other-key
                    pdnsutil set-meta $zone TSIG-ALLOW-AXFR other-key
@@ -65,8 +65,8 @@ BEFORE = {
     "bind": "chown -R bind:bind /var/lib/bind",
     "knot": "chown -R knot:knot /var/lib/knot",
 }
-BEFORE["kea-2"] = BEFORE["kea"]
-BEFORE["pdns-1"] = BEFORE["pdns-2"] = BEFORE["pdns"]
+PREREQUISITES["kea-2"] = PREREQUISITES["kea"]
+PREREQUISITES["pdns-1"] = PREREQUISITES["pdns-2"] = PREREQUISITES["pdns"]
 EMPTY_ZONE = """@ 3600 SOA ns.example.net. hostmaster 1 3600 600 604800 60
 @ 3600 NS ns.example.net.
 """
@@ -91,7 +91,7 @@ FOLLOWED = {}
 
 
 def follows(*sections, state="OK", checks_itself=False, **purpose):
-    """Decorates a test that takes a Site and must execute every block of the
+    """Decorates a test that takes a GuideSite and must run every block of the
     sections. Afterwards, each ddns-mux must truthfully report this state, and
     the site must pass check_site(site, **purpose). A test that ends by backing
     out, or by breaking the site, sets checks_itself and calls that earlier."""
@@ -100,7 +100,7 @@ def follows(*sections, state="OK", checks_itself=False, **purpose):
 
         @functools.wraps(test)
         def followed(*args, **kwargs):
-            site = next(v for v in kwargs.values() if isinstance(v, Site))
+            site = next(v for v in kwargs.values() if isinstance(v, GuideSite))
             site.undone = [b for s in sections for b in guide.section(s)]
             site.is_checked = False
             test(*args, **kwargs)
@@ -161,7 +161,7 @@ for line in sys.stdin:
 """
 
 
-class Site:
+class GuideSite:
     """The hosts of the guides."""
 
     def __init__(self, stack):
@@ -179,8 +179,8 @@ class Site:
         if name not in self.hosts:
             host = self.stack.enter_context(
                 Host(self.network, name, ADDRESSES[name]))
-            host.run(BEFORE[like or name])
-            for zone in ZONES if name in ZONE_DIR else ():
+            host.run(PREREQUISITES[like or name])
+            for zone in GUIDE_ZONES if name in ZONE_DIR else ():
                 host.write(f"{ZONE_DIR[name]}/{zone}.zone", EMPTY_ZONE)
             self.hosts[name] = host
         return self.hosts[name]
@@ -335,9 +335,9 @@ class Site:
                 f"'key {key['algorithm'][0]}:{name} {secret}' "
                 f"'nxdomain {owner}' 'delete {owner} {rtype}' send | "
                 f"nsupdate -u {UPDATE_TIMEOUT_S} -r 0").returncode == 0
-        status_check.check(
+        status_check.verify_state(
             lambda: json.loads(host.shell("ddns-muxctl --json").stdout), send,
-            [(name, f"{ZONES[0]}." if zone == "." else zone)
+            [(name, f"{GUIDE_ZONES[0]}." if zone == "." else zone)
              for name, key in keys.items() for zone in key["zones"]], state)
 
     def route(self, host, key, listeners):

@@ -21,7 +21,7 @@ ENVIRONMENT = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root"}
 LIMIT = 60
 LIBC = ctypes.CDLL(None)
 
-HOST = """
+HOST_SCRIPT = """
 mount --make-rprivate /
 mount -t tmpfs none /mnt
 for d in etc root usr/local/share var; do
@@ -35,7 +35,7 @@ ip link set lo up
 echo
 exec cat
 """
-NETWORK = """
+NETWORK_SCRIPT = """
 ip link add br0 type bridge
 ip link set br0 up
 echo
@@ -130,14 +130,14 @@ class Namespace:
 
 class Network(Namespace):
     def __init__(self):
-        super().__init__(["-n"], NETWORK)
+        super().__init__(["-n"], NETWORK_SCRIPT)
 
 
 class Host(Namespace):
     """A host that runs commands in a root shell."""
 
     def __init__(self, network, name, address):
-        super().__init__(["-m", "-n", "-u"], HOST)
+        super().__init__(["-m", "-n", "-u"], HOST_SCRIPT)
         self.network, self.name, self.address = network, name, address
         self.label, self.directory = name, "/root"
         self.running = {}

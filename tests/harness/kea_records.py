@@ -5,9 +5,8 @@ import base64
 
 import dns.reversename
 
-from servers import dhcid, random_key
+from servers import dhcid
 
-KEA_KEY = random_key("kea-ddns-key.")
 LEASE = 1200
 
 

@@ -4,42 +4,42 @@ implementation of the rule that aggregates the targets' RCODEs."""
 import itertools
 
 import wire
-from wire import (A, AAAA, ANY, DHCID, IN, NONE, NOERROR, NXDOMAIN, NXRRSET,
-                  PTR, SERVFAIL, TXT, YXDOMAIN, YXRRSET, rr)
+from wire import (A, AAAA, ANY, DHCID, IN, NOERROR, NONE, NXDOMAIN, NXRRSET,
+                  PTR, SERVFAIL, TXT, YXDOMAIN, YXRRSET, ZONE, rr)
 
 OWN_ID = bytes(range(35))
-FORWARD, REVERSE = "example.test", "2.0.192.in-addr.arpa"
-HOST = "h1." + FORWARD
+REVERSE = "2.0.192.in-addr.arpa"
+FQDN = "h1." + ZONE
 POINTER = "1." + REVERSE
 ADDRESS = bytes([192, 0, 2, 1])
 
-IN_USE = rr(HOST, ANY, ANY, 0)
-NOT_IN_USE = rr(HOST, ANY, NONE, 0)
-HAS_ID = rr(HOST, DHCID, IN, 0, OWN_ID)
-HAS_ANY_ID = rr(HOST, DHCID, ANY, 0)
-NO_ADDRESSES = [rr(HOST, A, NONE, 0), rr(HOST, AAAA, NONE, 0)]
-HAS_POINTER = rr(POINTER, PTR, IN, 0, wire.name(HOST))
-PLUS = [rr(HOST, A, IN, 60, ADDRESS), rr(HOST, DHCID, IN, 60, OWN_ID)]
-MINUS_RRSETS = [rr(HOST, A, ANY, 0), rr(HOST, DHCID, ANY, 0)]
+IN_USE = rr(FQDN, ANY, ANY, 0)
+NOT_IN_USE = rr(FQDN, ANY, NONE, 0)
+HAS_ID = rr(FQDN, DHCID, IN, 0, OWN_ID)
+HAS_ANY_ID = rr(FQDN, DHCID, ANY, 0)
+NO_ADDRESSES = [rr(FQDN, A, NONE, 0), rr(FQDN, AAAA, NONE, 0)]
+HAS_POINTER = rr(POINTER, PTR, IN, 0, wire.name(FQDN))
+PLUS = [rr(FQDN, A, IN, 60, ADDRESS), rr(FQDN, DHCID, IN, 60, OWN_ID)]
+MINUS_RRSETS = [rr(FQDN, A, ANY, 0), rr(FQDN, DHCID, ANY, 0)]
 
 # kind: zone, prerequisites, updates
 SHAPES = {
-    "add": (FORWARD, [NOT_IN_USE], PLUS),
-    "replace": (FORWARD, [IN_USE, HAS_ID], [MINUS_RRSETS[0], PLUS[0]]),
-    "replace-exists": (FORWARD, [HAS_ANY_ID], MINUS_RRSETS + PLUS),
-    "remove-1": (FORWARD, [HAS_ID], [rr(HOST, A, NONE, 0, ADDRESS)]),
-    "remove-1-exists": (FORWARD, [HAS_ANY_ID],
-                        [rr(HOST, A, NONE, 0, ADDRESS)]),
-    "remove-2": (FORWARD, [HAS_ID, *NO_ADDRESSES], [rr(HOST, ANY, ANY, 0)]),
-    "remove-2-exists": (FORWARD, NO_ADDRESSES, [MINUS_RRSETS[1]]),
+    "add": (ZONE, [NOT_IN_USE], PLUS),
+    "replace": (ZONE, [IN_USE, HAS_ID], [MINUS_RRSETS[0], PLUS[0]]),
+    "replace-exists": (ZONE, [HAS_ANY_ID], MINUS_RRSETS + PLUS),
+    "remove-1": (ZONE, [HAS_ID], [rr(FQDN, A, NONE, 0, ADDRESS)]),
+    "remove-1-exists": (ZONE, [HAS_ANY_ID],
+                        [rr(FQDN, A, NONE, 0, ADDRESS)]),
+    "remove-2": (ZONE, [HAS_ID, *NO_ADDRESSES], [rr(FQDN, ANY, ANY, 0)]),
+    "remove-2-exists": (ZONE, NO_ADDRESSES, [MINUS_RRSETS[1]]),
     "reverse-remove": (REVERSE, [HAS_POINTER], [rr(POINTER, ANY, ANY, 0)]),
-    "other": (FORWARD, [rr(HOST, TXT, ANY, 0), rr(HOST, AAAA, NONE, 0)],
+    "other": (ZONE, [rr(FQDN, TXT, ANY, 0), rr(FQDN, AAAA, NONE, 0)],
               PLUS),
-    "simple-add": (FORWARD, [], MINUS_RRSETS + PLUS),
-    "simple-remove": (FORWARD, [], MINUS_RRSETS),
+    "simple-add": (ZONE, [], MINUS_RRSETS + PLUS),
+    "simple-remove": (ZONE, [], MINUS_RRSETS),
     "reverse-replace": (REVERSE, [], [
         rr(POINTER, PTR, ANY, 0), rr(POINTER, DHCID, ANY, 0),
-        rr(POINTER, PTR, IN, 60, wire.name(HOST)),
+        rr(POINTER, PTR, IN, 60, wire.name(FQDN)),
         rr(POINTER, DHCID, IN, 60, OWN_ID)]),
 }
 _REPLACE = [NXRRSET, NXDOMAIN, NOERROR]
@@ -53,7 +53,7 @@ PRECEDENCE = {
     "reverse-remove": _REMOVE_1,
 }
 PREREQ_RCODES = {NXDOMAIN, YXDOMAIN, YXRRSET, NXRRSET}
-FAILED = "failed"
+NO_RESULT = "failed"
 
 
 def request(kind):
@@ -77,7 +77,7 @@ def fresh(kind):
 
 
 def classify(kind, outcome):
-    if outcome in (FAILED, SERVFAIL) or 11 <= outcome <= 15:
+    if outcome in (NO_RESULT, SERVFAIL) or 11 <= outcome <= 15:
         return "failed"
     if outcome == NOERROR:
         return "confirming"

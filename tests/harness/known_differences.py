@@ -10,10 +10,9 @@ import dns.rdata
 
 import wire
 from generator import NOW
-from wire import ANY, IN, NONE, NS, RP
+from wire import ANY, HALF_KEY, IN, NONE, NS, RP
 
 # The configuration that the list assumes.
-HALF_KEY = wire.Key("half.example.", b"H" * 32)  # accepts 16-octet MACs
 SERVED_ZONES, HALF_ZONES = ["test", "arpa"], ["test"]
 MAX_FUDGE = 300
 META = {0, wire.OPT, *range(wire.TKEY, 256)}
@@ -181,16 +180,16 @@ class Difference:
         return callable(self.applies) and bool(self.applies(msg))
 
 
-BOTH = "dnspython, ldns"
-REFUSED = [
+LIBRARIES = "dnspython, ldns"
+MUX_REFUSES = [
     # what, libraries, cause, applies, why
     ("pointer forwards", "ldns", "malformed",
      ["pointer is not strictly backwards"],
      "RFC 1035 4.1.4: to a prior occurrence"),
-    ("name that runs into itself", BOTH, "malformed",
+    ("name that runs into itself", LIBRARIES, "malformed",
      ["name runs into itself"],
      "RFC 1035 4.1.4: a prior occurrence of the same name ends before it"),
-    ("pointer into the header", BOTH, "malformed", points_into_header,
+    ("pointer into the header", LIBRARIES, "malformed", points_into_header,
      "RFC 1035 4.1.4: no name occurs there, and forwarding changes the ID"),
     ("RDLENGTH", "ldns", "malformed",
      ["RDATA beyond the message", "label type", "IndexError", "error"],
@@ -198,32 +197,32 @@ REFUSED = [
     ("data after the TSIG", "ldns", "malformed",
      lambda m: m.additional[-1].end < len(m.data),
      "outside of the MAC: refused as Knot does"),
-    ("zone section", BOTH, "malformed",
+    ("zone section", LIBRARIES, "malformed",
      lambda m: len(m.zone) != 1 or m.zone[0].rtype != wire.SOA,
      "RFC 2136 3.1.1; dnspython reads a message without sections"),
-    ("zone of no target", BOTH, "unknown_zone",
+    ("zone of no target", LIBRARIES, "unknown_zone",
      lambda m: not is_served(m, SERVED_ZONES),
      "RFC 2136 3.1.1: configuration"),
-    ("zone not for this key", BOTH, "zone_denied",
+    ("zone not for this key", LIBRARIES, "zone_denied",
      lambda m: uses_half_key(m) and not is_served(m, HALF_ZONES),
      "RFC 3007 3: configuration"),
-    ("type that no key changes by default", BOTH, "type_denied", changes_apex,
-     "configuration"),
-    ("RDATA that cannot be checked", BOTH, "type_unchecked", any_of(
+    ("type that no key changes by default", LIBRARIES, "type_denied",
+     changes_apex, "configuration"),
+    ("RDATA that cannot be checked", LIBRARIES, "type_unchecked", any_of(
         a_prereq(lambda r: r.rclass == IN and is_unchecked(r)),
         an_update(lambda r: r.rclass != ANY and is_unchecked(r))),
      "configuration; it could hide a record"),
-    ("name outside of the zone", BOTH, "out_of_zone", has_out_of_zone,
+    ("name outside of the zone", LIBRARIES, "out_of_zone", has_out_of_zone,
      "RFC 2136 3.2, 3.4.1.3"),
-    ("TTL of a prerequisite", BOTH, "bad_record", a_prereq(lambda r: r.ttl),
-     "RFC 2136 3.2"),
-    ("TTL of a deletion", BOTH, "bad_record",
+    ("TTL of a prerequisite", LIBRARIES, "bad_record",
+     a_prereq(lambda r: r.ttl), "RFC 2136 3.2"),
+    ("TTL of a deletion", LIBRARIES, "bad_record",
      an_update(lambda r: is_any_or_none(r) and r.ttl),
      "RFC 2136 3.4.1.2"),
-    ("class of a record", BOTH, "bad_record",
+    ("class of a record", LIBRARIES, "bad_record",
      either(lambda r: r.rclass not in (IN, NONE, ANY)),
      "RFC 2136 3.2.3, 3.4.1.2"),
-    ("query type as data", BOTH, "bad_record",
+    ("query type as data", LIBRARIES, "bad_record",
      any_of(a_prereq(lambda r: r.rtype in META and not names_all(r)),
             an_update(lambda r: r.rtype in META
                       and not (names_all(r) and r.rclass == ANY))),
@@ -232,51 +231,51 @@ REFUSED = [
         a_prereq(lambda r: is_any_or_none(r) and r.rdata),
         an_update(lambda r: r.rclass == ANY and r.rdata)),
      "RFC 2136 3.2.1, 3.2.2, 3.4.1.2"),
-    ("missing RDATA", BOTH, "bad_record", any_of(
+    ("missing RDATA", LIBRARIES, "bad_record", any_of(
         a_prereq(lambda r: r.rclass == IN and has_no_value(r)),
         an_update(lambda r: r.rclass != ANY and has_no_value(r))),
      "RFC 1035 3.3; ldns always accepts it, dnspython for the types in OLD"),
-    ("RDATA", BOTH, "bad_record", has_bad_rdata,
+    ("RDATA", LIBRARIES, "bad_record", has_bad_rdata,
      "RFC 1035 3.3; ldns reads what it needs, dnspython no type in OLD"),
-    ("TC in a request", BOTH, "tc_bit_set", lambda m: m.flags & 0x200,
+    ("TC in a request", LIBRARIES, "tc_bit_set", lambda m: m.flags & 0x200,
      "kea-dhcp-ddns signs truncated messages"),
-    ("EDNS version", BOTH, "bad_edns",
+    ("EDNS version", LIBRARIES, "bad_edns",
      lambda m: any(r.ttl >> 16 & 255 for r in opts(m)), "RFC 6891 6.1.3"),
     ("bad OPT", "ldns", "bad_edns", has_bad_opt, "RFC 6891 6.1.1, 6.1.2"),
     ("TSIG in another section", "ldns", "malformed",
      either(lambda r: r.rtype == wire.TSIG), "RFC 8945 5.2"),
-    ("SIG beside TSIG", BOTH, "malformed",
+    ("SIG beside TSIG", LIBRARIES, "malformed",
      a_record(lambda r: r.rtype == wire.SIG, "additional"),
      "RFC 2931 3.1"),
-    ("TTL of the TSIG", BOTH, "malformed", lambda m: m.additional[-1].ttl,
+    ("TTL of the TSIG", LIBRARIES, "malformed", lambda m: m.additional[-1].ttl,
      "RFC 8945 4.2"),
     ("class of the TSIG", "ldns", "malformed",
      lambda m: m.additional[-1].rclass != ANY, "RFC 8945 4.2"),
     ("time", "ldns", "bad_time", lambda m: age(m) > m.tsig.fudge,
      "RFC 8945 5.2.3; ldns does not check it"),
-    ("fudge above the maximum", BOTH, "bad_time",
+    ("fudge above the maximum", LIBRARIES, "bad_time",
      lambda m: MAX_FUDGE < age(m) <= m.tsig.fudge,
      "RFC 8945 10"),
 ]
-ACCEPTED = [
+MUX_ACCEPTS = [
     ("TSIG Error", "dnspython", lambda m: m.tsig.error,
      "meaningless in a request, and accepted by BIND and Knot; dnspython "
      "raises a peer error"),
-    ("truncated MAC", BOTH, lambda m: len(m.tsig.mac) < 32,
+    ("truncated MAC", LIBRARIES, lambda m: len(m.tsig.mac) < 32,
      "RFC 8945 5.2.2.1, algorithm: configuration; both require full MACs"),
     ("RDATA of types that are opaque here", "dnspython", has_bad_opaque,
      "RFC 3597; forwarded unchanged, for the targets to validate"),
-    ("additional data", BOTH,
+    ("additional data", LIBRARIES,
      lambda m: len(m.additional) - len(opts(m)) > 1,
      "RFC 2136 2.6: neither forwarded nor parsed"),
     ("options", "dnspython", opts, "neither forwarded nor parsed"),
 ]
-DIFFERENCES = [Difference(*line) for line in REFUSED] + [
+DIFFERENCES = [Difference(*line) for line in MUX_REFUSES] + [
     Difference(what, libraries, "accepted", *more)
-    for what, libraries, *more in ACCEPTED]
+    for what, libraries, *more in MUX_ACCEPTS]
 
 
-def parse(data):
+def try_parse(data):
     """Returns the parsed message, or the parse error as text."""
     try:
         return wire.parse(data, trailing=True)
@@ -287,5 +286,5 @@ def parse(data):
 
 
 def explain(library, cause, data):
-    msg = parse(data)
+    msg = try_parse(data)
     return [d.what for d in DIFFERENCES if d.explains(library, cause, msg)]

@@ -16,17 +16,17 @@ from concurrent.futures import ThreadPoolExecutor
 import wire
 from client import Tcp
 from daemon_util import wait_for
-from guide_site import ADDRESSES, D2, D2_CONF, EMPTY_ZONE, ZONES
+from guide_site import ADDRESSES, D2, D2_CONF, EMPTY_ZONE, GUIDE_ZONES
 from hosts import LIMIT
 from servers import kea_secret
 
 OTHER_ZONE = "example.com"
-ALL_ZONES = (*ZONES, OTHER_ZONE)
-KEYS = {name: wire.Key(f"{name}.", f"the secret of the key named {name}!!"
-                       .encode()) for name in ("dhcp", "web", "transfer")}
-SECRETS = {name: key.config()["key"] for name, key in KEYS.items()}
+ALL_ZONES = (*GUIDE_ZONES, OTHER_ZONE)
+SITE_KEYS = {name: wire.Key(f"{name}.", f"the secret of the key named {name}!!"
+                            .encode()) for name in ("dhcp", "web", "transfer")}
+SECRETS = {name: key.config()["key"] for name, key in SITE_KEYS.items()}
 NS1, NS2, NS3 = (ADDRESSES[name] for name in ("ns1", "ns2", "ns3"))
-DNS_PORT, NOERROR = 53, 0
+DNS_PORT = 53
 CONNECTIONS = 8  # at a time, because Knot can delay each update by a second
 OLD_LEASES = 3
 RESERVED = "wpad.example.org."
@@ -35,22 +35,22 @@ KEA_TIMEOUT_MS = 5400  # as exported after guide_site.with_long_timeouts()
 
 # What a server is before the guide is followed.
 PRIMARY, SECONDARY, NEW, DRIFTED = "primary", "secondary", "new", "drifted"
-STATIC = {PRIMARY: "www 3600 A 192.0.2.80\n@ 3600 MX 10 www\n", NEW: "",
-          DRIFTED: "www 3600 A 192.0.2.81\nplotter 3600 A 192.0.2.8\n"
-                   "retired 3600 A 192.0.2.9\n"}
+ROLE_RECORDS = {PRIMARY: "www 3600 A 192.0.2.80\n@ 3600 MX 10 www\n", NEW: "",
+                DRIFTED: "www 3600 A 192.0.2.81\nplotter 3600 A 192.0.2.8\n"
+                         "retired 3600 A 192.0.2.9\n"}
 
 
 def write_zones(host, role, directory):
     for zone in ALL_ZONES if role != SECONDARY else ():
         host.write(f"{directory}/{zone}.zone", EMPTY_ZONE
-                   + ("" if zone.endswith("arpa") else STATIC[role]))
+                   + ("" if zone.endswith("arpa") else ROLE_RECORDS[role]))
 
 
 def start_powerdns(host, role):
     settings = ["gsqlite3-dnssec=yes"]
     commands = [f"import-tsig-key {name} hmac-sha256 {secret}"
                 for name, secret in SECRETS.items()]
-    commands += [f"delete-zone {zone}" for zone in ZONES]
+    commands += [f"delete-zone {zone}" for zone in GUIDE_ZONES]
     write_zones(host, role, "/root")
     for zone in ALL_ZONES:
         if role == SECONDARY:
@@ -64,7 +64,7 @@ def start_powerdns(host, role):
     if role == PRIMARY:
         settings += ["primary=yes", "dnsupdate=yes", "only-notify=",
                      f"also-notify={NS2},{NS3}"]
-        for zone in ZONES:
+        for zone in GUIDE_ZONES:
             commands += [f"set-meta {zone} TSIG-ALLOW-DNSUPDATE dhcp web",
                          f"set-meta {zone} NOTIFY-DNSUPDATE 1",
                          f"set-meta {zone} ALLOW-DNSUPDATE-FROM 192.0.2.0/24"]
@@ -77,7 +77,7 @@ def start_powerdns(host, role):
 
 def freeze_serials(host):
     """Makes updates leave the serials of PowerDNS as they are."""
-    for zone in ZONES:
+    for zone in GUIDE_ZONES:
         host.run(f"pdnsutil set-meta {zone} SOA-EDIT-DNSUPDATE SOA-EDIT && "
                  f"pdnsutil set-meta {zone} SOA-EDIT NONE")
     host.restart("pdns")
@@ -188,7 +188,7 @@ START = {"pdns": start_powerdns, "bind": start_bind, "knot": start_knot}
 def start_kea(host):
     forward, reverse = ({"ddns-domains": [{
         "name": f"{zone}.", "key-name": "dhcp",
-        "dns-servers": [{"ip-address": NS1}]}]} for zone in ZONES)
+        "dns-servers": [{"ip-address": NS1}]}]} for zone in GUIDE_ZONES)
     host.write(D2_CONF, json.dumps({"DhcpDdns": {
         "dns-server-timeout": KEA_TIMEOUT_MS,
         "tsig-keys": [{"name": "dhcp", "algorithm": "HMAC-SHA256",
@@ -213,12 +213,12 @@ def populate(site, program, second_role, prepare=None):
         assert site.lease() == "ADD_SUCCEEDED"
     START[program](second, second_role)
     start_knot(third, SECONDARY)
-    wait_for(lambda: all(records(site, host.address, (zone,))
+    wait_for(lambda: all(records_at(site, host.address, (zone,))
                          for host in hosts for zone in ALL_ZONES),
              "a zone is not loaded", LIMIT)
 
 
-def records(site, address, zones=ALL_ZONES):
+def records_at(site, address, zones=ALL_ZONES):
     """Returns (owner, type, data) of a server's records, except for those that
     each server generates itself."""
     text = site.kea.shell(
@@ -246,7 +246,7 @@ def requests(zone):
 def is_allowed(address, request):
     with Tcp((address, DNS_PORT)) as client:
         client.send(request)
-        return wire.parse(client.receive(LIMIT)).rcode == NOERROR
+        return wire.parse(client.receive(LIMIT)).rcode == wire.NOERROR
 
 
 def rights(site, keys):
@@ -267,7 +267,7 @@ def rights(site, keys):
     return {right for right, future in results.items() if future.result()}
 
 
-def update(site, key, *changes, server=NS1):
+def try_updates(site, key, *changes, server=NS1):
     """Sends each change of example.org as an update of its own. Returns whether
     all have succeeded."""
     lines = " ".join(f"'{change}' send" for change in changes)
@@ -286,10 +286,10 @@ def rights_of_kea(site, server, label):
     and RESERVED if a DHCP client gets that name. label makes the names new."""
     wanted = {(f"{label}-{rtype.lower()}.example.org.", rtype)
               for rtype in SAMPLES}
-    update(site, "dhcp", *(f"nxdomain {owner}\n"
-                           f"add {owner} 60 {rtype} {SAMPLES[rtype]}"
-                           for owner, rtype in wanted), server=server)
+    try_updates(site, "dhcp", *(f"nxdomain {owner}\n"
+                                f"add {owner} 60 {rtype} {SAMPLES[rtype]}"
+                                for owner, rtype in wanted), server=server)
     site.lease(name=RESERVED)
-    found = {(owner, rtype) for owner, rtype, _ in records(site, NS1)}
+    found = {(owner, rtype) for owner, rtype, _ in records_at(site, NS1)}
     return ({rtype for _, rtype in wanted & found}
             | {owner for owner, _ in {(RESERVED, "A")} & found})

@@ -7,7 +7,7 @@ import mux
 import needs
 
 FILES = ("hosts", "nsswitch.conf", "resolv.conf")
-NAME_SERVER = "127.0.0.153"  # nothing listens there, unless a test does
+RESOLVER = "127.0.0.153"  # nothing listens there, unless a test does
 
 
 class Names:
@@ -20,7 +20,7 @@ class Names:
         (directory / "nsswitch.conf").write_text(
             f"passwd: files\ngroup: files\nhosts: {sources}\n")
         (directory / "resolv.conf").write_text(
-            f"nameserver {NAME_SERVER}\noptions timeout:30 attempts:5\n")
+            f"nameserver {RESOLVER}\noptions timeout:30 attempts:5\n")
         mounts = "".join(f'mount --bind "$0/{name}" /etc/{name}; '
                          for name in FILES)
         self.wrapper = ["env", "RESOLV_MULTI=on", "unshare", "--mount", "sh",
@@ -44,7 +44,7 @@ class Names:
                               text=True, timeout=mux.START_LIMIT, check=False)
 
 
-def status(daemon, index=0):
+def target_status(daemon, index=0):
     """Returns one target's part of "status"."""
     report = json.loads(daemon.ctl("status", "--json", status=None))
     return report["targets"][index]

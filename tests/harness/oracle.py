@@ -193,7 +193,8 @@ def check_forwarded(copy, key, request):
         assert records(copy) == records(request), records.__name__
 
 
-def transfer(daemon, rtype="AXFR", serial=None, key=GOLDEN_KEY, origin=ZONE):
+def transferred_names(daemon, rtype="AXFR", serial=None, key=GOLDEN_KEY,
+                      origin=ZONE):
     """Transfers the zone with dnspython, which verifies TSIG; returns its
     names."""
     got = dns.zone.Zone(origin)

@@ -18,14 +18,14 @@ import needs
 import servers
 from daemon_util import wait_for
 from servers import find_program, key_text
-from sync_rig import CLASSES
+from sync_rig import RIG_CLASSES
 
 SCHEMA = "/usr/share/pdns-backend-{0}/schema/schema.{0}.sql"
 COMMON_SETTINGS = re.sub(r"(launch|gsqlite3-.*|.*cache-ttl)=.*\n", "",
                          servers.PowerDNS.TEMPLATE)
 
 
-def run(*command, script=""):
+def output_of(*command, script=""):
     done = subprocess.run(command, input=script, capture_output=True, cwd="/",
                           text=True, timeout=60, check=False)
     assert done.returncode == 0, done
@@ -34,7 +34,7 @@ def run(*command, script=""):
 
 def powerdns_version():
     """The installed release as (major, minor)."""
-    text = run(find_program("pdnsutil"), "--version")
+    text = output_of(find_program("pdnsutil"), "--version")
     return tuple(map(int, re.search(r"(\d+)\.(\d+)", text).groups()))
 
 
@@ -58,7 +58,7 @@ class SqlServer(servers.Server):
         shutil.rmtree(self.dir)
 
     def sql(self, script, database=None):
-        return run(*self.shell(database), script=script)
+        return output_of(*self.shell(database), script=script)
 
     def create_database(self, script):
         """Runs the script in a new database, and returns its name."""
@@ -108,9 +108,9 @@ class PostgreSQL(SqlServer):
                              f"--reuid={user.pw_uid}", f"--regid={user.pw_gid}"]
 
     def configure(self):
-        run(*self.as_owner, postgresql_program("initdb"), "--no-sync",
-            "--auth=trust", "--username=pdns", "--no-locale",
-            self.dir / "data")
+        output_of(*self.as_owner, postgresql_program("initdb"), "--no-sync",
+                  "--auth=trust", "--username=pdns", "--no-locale",
+                  self.dir / "data")
 
     def command(self):
         return [*self.as_owner, postgresql_program("postgres"),
@@ -134,7 +134,7 @@ class PostgreSQL(SqlServer):
         self.sql(f"DROP DATABASE {name} WITH (FORCE)")
 
     def dump(self, database):
-        return run(*self.client("pg_dump", database))
+        return output_of(*self.client("pg_dump", database))
 
     @contextlib.contextmanager
     def unavailable(self, database):
@@ -197,7 +197,7 @@ class MariaDB(SqlServer):
         self.sql(f"DROP DATABASE {name}")
 
     def dump(self, database):
-        return run(*self.client("mariadb-dump"), database)
+        return output_of(*self.client("mariadb-dump"), database)
 
     def unavailable(self, unused_database):
         return self.stopped()
@@ -293,8 +293,8 @@ def registered():
         for dbms in PostgreSQL, MariaDB:
             def make(*args, dbms=dbms, **kwargs):
                 return SqlPowerDNS(running(dbms), *args, **kwargs)
-            patch.setitem(CLASSES, dbms.BACKEND, make)
-            patch.setitem(CLASSES, f"tuned-{dbms.BACKEND}",
+            patch.setitem(RIG_CLASSES, dbms.BACKEND, make)
+            patch.setitem(RIG_CLASSES, f"tuned-{dbms.BACKEND}",
                           functools.partial(make, is_tuned=True))
-        patch.setitem(CLASSES, "lmdb", LmdbPowerDNS)
+        patch.setitem(RIG_CLASSES, "lmdb", LmdbPowerDNS)
         yield

@@ -15,15 +15,15 @@ from typing import NamedTuple
 import dns.name
 
 from namespace import free_port
+from servers import HOST
 
-HOST = "127.0.0.1"
 ATTACH_FILTER, DETACH_FILTER = 26, 27  # SO_... of Linux
 DROP_ALL = ctypes.create_string_buffer(struct.pack("HBBI", 6, 0, 0, 0))
 FILTER = struct.pack("HP", 1, ctypes.addressof(DROP_ALL))
 IP_MINTTL, TTL_MAX = 21, 255
 RESET = struct.pack("ii", 1, 0)
 # Probabilities per message in a bad network.
-LOST, DUPLICATED, LATE, CUT = 0.1, 0.1, 0.1, 0.03
+LOST_RATE, DUPLICATED_RATE, LATE_RATE, CUT_RATE = 0.1, 0.1, 0.1, 0.03
 MAX_DELAY_S = 1.5
 UDP_TIMEOUT_S = 30
 HEADER_LEN = 12
@@ -132,7 +132,7 @@ class Relay:
         if self.faults["reset"]:
             front.close()
         else:
-            Connection(self, front)
+            RelayedConnection(self, front)
 
     def _close(self):
         while self.listeners:
@@ -207,11 +207,12 @@ class Relay:
             return [self.one_way_s()]
         draw = self.rng.random()
         late = self.one_way_s() + self.rng.uniform(0.01, MAX_DELAY_S)
-        if draw < LOST:
+        if draw < LOST_RATE:
             return []
-        if draw < LOST + DUPLICATED:
+        if draw < LOST_RATE + DUPLICATED_RATE:
             return [self.one_way_s(), late]
-        return [late if draw < LOST + DUPLICATED + LATE else self.one_way_s()]
+        return [late if draw < LOST_RATE + DUPLICATED_RATE + LATE_RATE
+                else self.one_way_s()]
 
 
 class Queued(NamedTuple):
@@ -220,7 +221,7 @@ class Queued(NamedTuple):
     data: bytes  # a message with its length, or b"" for the end of the stream
 
 
-class Connection:
+class RelayedConnection:
     """front leads to the mux, back to the server. Messages keep their order."""
 
     def __init__(self, relay, front):
@@ -275,7 +276,7 @@ class Connection:
         relay.octets += len(data)
         if destination is self.front:
             relay.finish(self.writes.pop(data[2:4], None), data[2:])
-        if relay.faults["bad"] and relay.rng.random() < CUT:
+        if relay.faults["bad"] and relay.rng.random() < CUT_RATE:
             # A response is truncated; a request is lost, or arrives late.
             if destination is self.front:
                 self._enqueue(self.front,

@@ -7,17 +7,17 @@ from expect import SIGNED, check
 from fake import rcode
 from mux import LONG_DEADLINE
 from target_util import AVAILABLE
-from wire import A, ANY, address, message, rr, sign
+from wire import A, ANY, ZONE, address, message, rr, sign
 
 # An update of a synced zone first waits for reads from the servers, which run
 # in this process and can stall on a busy host.
-SYNCED = dict(AVAILABLE, sync_zones=[kea_updates.FORWARD, kea_updates.REVERSE],
+SYNCED = dict(AVAILABLE, sync_zones=[ZONE, kea_updates.REVERSE],
               control_socket=True, **LONG_DEADLINE)
 
 
 def zone_server(stack, number):
     return stack.enter_context(ZoneServer(
-        f"mem-{number}", [kea_updates.FORWARD, kea_updates.REVERSE]))
+        f"mem-{number}", [ZONE, kea_updates.REVERSE]))
 
 
 def refuse_updates(server, code):
@@ -26,22 +26,22 @@ def refuse_updates(server, code):
                                 else server.serve)(r)
 
 
-def apply(daemon, *updates, zone=kea_updates.FORWARD):
+def apply(daemon, *updates, zone=ZONE):
     request = sign(message(updates=updates, zone=zone))
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
 
 
-def name(label):
-    return f"{label}.{kea_updates.FORWARD}"
+def fqdn(label):
+    return f"{label}.{ZONE}"
 
 
 def send_changes(daemon):
     """Sends the updates whose result assert_repaired() expects."""
-    apply(daemon, rr(name("kept"), A, ANY, 0), address(name("kept"), 2))
-    apply(daemon, rr(name("gone"), ANY, ANY, 0))
+    apply(daemon, rr(fqdn("kept"), A, ANY, 0), address(fqdn("kept"), 2))
+    apply(daemon, rr(fqdn("gone"), ANY, ANY, 0))
     for i in range(50):
-        apply(daemon, address(name(f"new{i}")))
+        apply(daemon, address(fqdn(f"new{i}")))
 
 
 def assert_repaired(pair):
@@ -49,5 +49,5 @@ def assert_repaired(pair):
     first, second = pair
     wait_for(lambda: first.content() == second.content(), "not in sync")
     text = "\n".join(second.content())
-    assert f"{name('kept')}. 60 IN A 192.0.2.2" in text
+    assert f"{fqdn('kept')}. 60 IN A 192.0.2.2" in text
     assert "new49" in text and "gone" not in text

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: ISC
 """PowerDNS, BIND and Knot with a key for each TSIG algorithm."""
 from daemon_util import wait_for
-from servers import FORWARD, KINDS, random_key, without_metadata
+from servers import BASE_CLASSES, FORWARD, random_key, without_metadata
 
-ALGORITHMS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
-              "hmac-sha384", "hmac-sha512"]
+HMACS = ["hmac-md5", "hmac-sha1", "hmac-sha224", "hmac-sha256",
+         "hmac-sha384", "hmac-sha512"]
 
 
 class Group:
@@ -13,9 +13,9 @@ class Group:
 
     def __init__(self, exit_stack, directory):
         self.keys, self.barred, self.servers = {}, {}, {}
-        for kind, server in KINDS.items():
+        for kind, server in BASE_CLASSES.items():
             self.keys[kind] = {a: random_key(f"mux-{kind}-{a}.", a)
-                               for a in ALGORITHMS}
+                               for a in HMACS}
             self.barred[kind] = random_key(f"barred-{kind}.")
             self.servers[kind] = exit_stack.enter_context(server(
                 directory / kind, self.keys[kind].values(),
@@ -34,7 +34,7 @@ class Group:
                 "policy": self.barred[kind]}.get(fault, right)
 
     def targets(self):
-        return [self.target(kind) for kind in KINDS]
+        return [self.target(kind) for kind in BASE_CLASSES]
 
     def zones(self):
         return {kind: without_metadata(server.axfr())

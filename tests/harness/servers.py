@@ -46,7 +46,7 @@ REVERSE4 = "2.0.192.in-addr.arpa."
 REVERSE6 = "8.b.d.0.1.0.0.2.ip6.arpa."
 ZONES = (FORWARD, REVERSE4, REVERSE6)
 NAME_SERVER = "ns.example.net."  # out of zone, so it needs no glue
-SOA = f"{NAME_SERVER} hostmaster.example.net. 1 3600 600 604800 60"
+SOA_RDATA = f"{NAME_SERVER} hostmaster.example.net. 1 3600 600 604800 60"
 
 START_TIMEOUT = STOP_TIMEOUT = 60
 POWERDNS_SCHEMA = "/usr/share/pdns-backend-sqlite3/schema/schema.sqlite3.sql"
@@ -121,7 +121,7 @@ def zone_at_start(zone):
 
 
 def zone_file(zone):
-    return (f"$ORIGIN {zone}\n$TTL 3600\n@ SOA {SOA}\n"
+    return (f"$ORIGIN {zone}\n$TTL 3600\n@ SOA {SOA_RDATA}\n"
             f"@ NS {NAME_SERVER}\n")
 
 
@@ -415,7 +415,7 @@ enable-lua-record-updates=yes
         apex = zone.rstrip(".")
         row = db.execute("INSERT INTO domains (name, type)"
                          " VALUES (?, 'NATIVE')", (apex,)).lastrowid
-        soa = SOA.replace(". ", " ")
+        soa = SOA_RDATA.replace(". ", " ")
         for kind, content in (("SOA", soa), ("NS", NAME_SERVER.rstrip("."))):
             db.execute("INSERT INTO records"
                        " (domain_id, name, type, content, ttl, auth)"
@@ -621,7 +621,7 @@ class Yadifa(DnsServer):
         return [find_program("yadifad"), "-c", str(self.dir / "yadifad.conf")]
 
 
-KINDS = {"pdns": PowerDNS, "bind": Bind, "knot": Knot}
+BASE_CLASSES = {"pdns": PowerDNS, "bind": Bind, "knot": Knot}
 
 
 def with_dnsproxy(server, stack):

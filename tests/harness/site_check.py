@@ -16,11 +16,11 @@ import dns.rcode
 from hosts import LIMIT
 from sync_rig import eventually
 
-ZONE = "example.org"
+DOMAIN = "example.org"
 ANCHOR = "/root/anchor"  # on kea; the test of a signed zone must write it
 NAME_SERVERS = {"pdns", "named", "knot"}
 VALID, VALID_DENIAL = "fully validated", "negative response, fully validated"
-_names = (f"site-check-{number}.{ZONE}." for number in itertools.count())
+_names = (f"site-check-{number}.{DOMAIN}." for number in itertools.count())
 
 
 def check_site(site, servers=None, fan_out=None):
@@ -50,7 +50,7 @@ def check_site(site, servers=None, fan_out=None):
 def verdicts(site, address, *queries):
     """Returns the verdict of delv for each response that it can validate."""
     return re.findall(r"(?m)^; (.*validated)$", site.kea.shell(
-        "\n".join(f"delv -a {ANCHOR} +root={ZONE} @{address} {query}"
+        "\n".join(f"delv -a {ANCHOR} +root={DOMAIN} @{address} {query}"
                   for query in queries)).stdout)
 
 
@@ -151,7 +151,7 @@ class Check:
         assert re.search("leases with DNS updates: [1-9]", output), output
         assert "site-check" not in output, output
         is_signed = self.kea.shell(f"test -e {ANCHOR}").returncode == 0
-        keys = f"{ZONE}. DNSKEY"
+        keys = f"{DOMAIN}. DNSKEY"
         for host in self.hosts:
             if is_signed:
                 self.validate(host)
@@ -160,7 +160,7 @@ class Check:
 
     def validate(self, host):
         wanted = {query: VALID if data else VALID_DENIAL
-                  for query, data in self.expected.items() if ZONE in query}
+                  for query, data in self.expected.items() if DOMAIN in query}
         eventually(
             lambda: (host.name, verdicts(self.site, host.address, *wanted)),
             (host.name, list(wanted.values())))

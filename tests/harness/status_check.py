@@ -9,7 +9,7 @@ import time
 from client import TIMEOUT_S
 
 LABEL = "status-check"  # of the name that is updated
-POLL_S = 0.1
+STATUS_POLL_S = 0.1
 _numbers = itertools.count()
 
 
@@ -34,13 +34,13 @@ def disagreement(report, results):
     return f"updates of {sorted(failed)} fail, but the status is {report}"
 
 
-def check(read_status, send, pairs, state):
+def verify_state(read_status, send, pairs, state):
     """Waits until the daemon reaches a state by itself, and verifies it.
     send(key, zone) returns whether an update is confirmed."""
     deadline = time.monotonic() + TIMEOUT_S
     while not is_settled(report := read_status(), state):
         assert time.monotonic() < deadline, f"not {state}: {report}"
-        time.sleep(POLL_S)
+        time.sleep(STATUS_POLL_S)
     with concurrent.futures.ThreadPoolExecutor() as pool:
         results = dict(zip(pairs, pool.map(lambda pair: send(*pair), pairs)))
     assert not disagreement(report, results), disagreement(report, results)

@@ -9,7 +9,7 @@ from sync_rig import CLIENT_KEY, Daemon, eventually
 
 TARGET_TIMEOUT_S = 5  # the default timeout_ms
 
-ZONES = [FORWARD, REVERSE4]
+STATUS_ZONES = [FORWARD, REVERSE4]
 EXIT_STATUS = {"OK": 0, "degraded": 1, "failing": 2, "down": 2}
 
 
@@ -22,9 +22,9 @@ def output(daemon, *command, status):
     return " ".join(daemon.ctl(*command, status=status).split())
 
 
-def check(daemon, state, zones_by_key=None):
+def check_status(daemon, state, zones_by_key=None):
     """Also compares the other forms of the status, and returns its text."""
-    zones_by_key = zones_by_key or {CLIENT_KEY: ZONES}
+    zones_by_key = zones_by_key or {CLIENT_KEY: STATUS_ZONES}
     keys = {key.name: key for key in zones_by_key}
     forms = {}
 
@@ -35,7 +35,7 @@ def check(daemon, state, zones_by_key=None):
         is_steady = f"\nstate      {before['state']}\n" in forms["text"]
         return before if is_steady else read()
 
-    found = status_check.check(
+    found = status_check.verify_state(
         read, lambda key, zone: daemon.send(
             *status_check.change(), zone=zone, key=keys[key]) == "NOERROR",
         [(key.name, zone) for key, zones in zones_by_key.items()

@@ -6,7 +6,7 @@ from servers import FORWARD, KeaD2, dhcid, name_change, zone_file
 from sync_rig import (CLIENT_KEY, DAY_S, HOUR_S, QUICK_START, STATIC, Daemon,
                       claim, data, eventually, leases, release, stamps)
 
-SIGNED = ("signed-pdns", "signed-bind", "signed-knot")
+SIGNED_KINDS = ("signed-pdns", "signed-bind", "signed-knot")
 LONG_STRING = f' "{"x" * 255}"'
 
 # Records before an outage, and the updates during it.
@@ -83,7 +83,7 @@ def status_text(daemon):
     return " ".join(daemon.ctl("status", status=None).split())
 
 
-def boot(rig, faults):
+def cold_start(rig, faults):
     """Starts a daemon that has faults on the links to these servers."""
     daemon = Daemon(rig, **QUICK_START, sync_edits_from=rig.servers[0].name)
     for server, fault in faults.items():

@@ -29,12 +29,12 @@ from servers import FORWARD, HOST, REVERSE4, random_key, send_update
 
 KEY, CLIENT_KEY = random_key("mux."), random_key("client.")
 CHILD = "lab." + FORWARD  # delegated, and hosted by the same servers
-KINDS = tuple(servers.KINDS)
+KINDS = tuple(servers.BASE_CLASSES)
 DNSSEC_TYPES = {"RRSIG", "NSEC", "NSEC3", "NSEC3PARAM", "DNSKEY", "CDS",
                 "CDNSKEY", "TYPE65534"}
 HOUR_S = 3600
 DAY_S = 24 * HOUR_S  # between checkpoints
-POLL_S = 5  # how often ddns-mux reads the serial and the marker
+SERIAL_POLL_S = 5  # how often ddns-mux reads the serial and the marker
 FLAG_REMOVALS = 3  # of a stray flag, after which a mux gives up
 ADMIN_HOST = "127.0.0.2"  # for a server's HTTP API or control channel
 # README's quick start, which leaves the timeouts at their defaults.
@@ -71,7 +71,7 @@ CHILD_STATIC = "ns A 192.0.2.153\nbench A 192.0.2.154\n"
 # Servers
 
 
-class PowerDNS(servers.PowerDNS):
+class CachingPowerDNS(servers.PowerDNS):
     """PowerDNS with its default caches."""
 
     TEMPLATE = (re.sub(r".*cache-ttl=0\n", "", servers.PowerDNS.TEMPLATE) +
@@ -88,25 +88,25 @@ class PowerDNS(servers.PowerDNS):
             return set(database.execute(query))
 
 
-class TunedPowerDNS(PowerDNS):
+class TunedPowerDNS(CachingPowerDNS):
     """With the index and the query of doc/SERVERS.md 1.4."""
 
     INDEX, QUERY = guide.faster_deletions("sqlite3")
-    TEMPLATE = PowerDNS.TEMPLATE + QUERY
+    TEMPLATE = CachingPowerDNS.TEMPLATE + QUERY
 
     def make_database(self):
         super().make_database()
         self.sql(self.INDEX)
 
 
-class UncachedPowerDNS(servers.PowerDNS):
+class LongIdlePowerDNS(servers.PowerDNS):
     """Its database can be replaced without a trace in caches or connections."""
 
     TEMPLATE = servers.PowerDNS.TEMPLATE + "tcp-idle-timeout=600\n"
 
 
-class ApiPowerDNS(PowerDNS):
-    TEMPLATE = PowerDNS.TEMPLATE + (
+class ApiPowerDNS(CachingPowerDNS):
+    TEMPLATE = CachingPowerDNS.TEMPLATE + (
         f"api=yes\napi-key=test\nwebserver-address={ADMIN_HOST}\n"
         "webserver-port={port}\nwebserver-allow-from=127.0.0.0/8\n")
 
@@ -145,7 +145,7 @@ class ApiPowerDNS(PowerDNS):
                     if current.get(key) != page.get(key)})
 
 
-class SignedPowerDNS(PowerDNS):
+class SignedPowerDNS(CachingPowerDNS):
     def configure(self):
         super().configure()
         if "ID = " not in self.pdnsutil("show-zone", FORWARD):
@@ -190,11 +190,12 @@ class SignedKnot(servers.Knot):
         "    zonefile-sync:", "    dnssec-signing: on\n    zonefile-sync:")
 
 
-CLASSES = {**servers.KINDS, "pdns": PowerDNS, "tuned-pdns": TunedPowerDNS,
-           "signed-pdns": SignedPowerDNS, "signed-bind": SignedBind,
-           "inline-bind": InlineBind, "signed-knot": SignedKnot,
-           "api-pdns": ApiPowerDNS, "rndc-bind": RndcBind,
-           "uncached-pdns": UncachedPowerDNS}
+RIG_CLASSES = {**servers.BASE_CLASSES, "pdns": CachingPowerDNS,
+               "tuned-pdns": TunedPowerDNS,
+               "signed-pdns": SignedPowerDNS, "signed-bind": SignedBind,
+               "inline-bind": InlineBind, "signed-knot": SignedKnot,
+               "api-pdns": ApiPowerDNS, "rndc-bind": RndcBind,
+               "uncached-pdns": LongIdlePowerDNS}
 SIGNERS = {"pdns": SignedPowerDNS, "bind": InlineBind, "knot": SignedKnot}
 
 
@@ -300,28 +301,28 @@ def stamp(name, age_s, rtype="ANY"):
 # Kea's updates (RFC 4703)
 
 
-def dhcid(client):
+def dhcid_text(client):
     digest = bytes.fromhex(servers.dhcid(client, FORWARD))
     return "DHCID " + base64.b64encode(digest).decode()
 
 
 def claim(name, client, address="192.0.2.100"):
     return (f"nxdomain {name}", f"add {name} 600 A {address}",
-            f"add {name} 600 {dhcid(client)}")
+            f"add {name} 600 {dhcid_text(client)}")
 
 
 def renew(name, client, address="192.0.2.101"):
-    return (f"yxdomain {name}", f"yxrrset {name} {dhcid(client)}",
+    return (f"yxdomain {name}", f"yxrrset {name} {dhcid_text(client)}",
             f"delete {name} A", f"add {name} 600 A {address}")
 
 
 def release(name, client):
-    return f"yxrrset {name} {dhcid(client)}", f"delete {name}"
+    return f"yxrrset {name} {dhcid_text(client)}", f"delete {name}"
 
 
 def leases(count):
     """Lines of a zone file for h0, h1, ..., each named after its client."""
-    return "".join(f"h{n} 600 A 192.0.2.100\nh{n} 600 {dhcid(f'h{n}')}\n"
+    return "".join(f"h{n} 600 A 192.0.2.100\nh{n} 600 {dhcid_text(f'h{n}')}\n"
                    for n in range(count))
 
 
@@ -476,7 +477,7 @@ class Rig:
         self.zones = FORWARD, CHILD, REVERSE4  # of the servers that are added
 
     def launch(self, kind, name, records):
-        server = CLASSES[kind](self.directory / name, [KEY], self.zones)
+        server = RIG_CLASSES[kind](self.directory / name, [KEY], self.zones)
         server.name = name
         if records:
             server.load(records)

@@ -19,7 +19,7 @@ from hosts import SERVICES, Host
 from namespace import sh
 
 CONF = "/etc/ddns-mux/ddns-mux.conf"
-PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
+BOOTED_PATH = "/usr/local/sbin:/usr/sbin:/usr/bin:/sbin:/bin"
 BUILD_LIMIT = 600
 
 # The argument is an empty directory.
@@ -86,7 +86,7 @@ class SystemdHost:
         """Runs a command in the container, as root, and returns its output."""
         done = subprocess.run(
             ["nsenter", "--all", f"--target={self.pid}", *command],
-            env=dict(PATH=PATH), text=True,
+            env=dict(PATH=BOOTED_PATH), text=True,
             stdout=subprocess.PIPE, stderr=subprocess.STDOUT,
             timeout=timeout, check=False)
         assert not check or done.returncode == 0, \
@@ -196,7 +196,7 @@ class BootedHost(Host):
         if self.systemd is None:
             return super().enter(*command)
         return ["nsenter", "--all", f"--target={self.systemd.pid}", "env",
-                f"PATH={PATH}", *command]
+                f"PATH={BOOTED_PATH}", *command]
 
     def restart(self, name):
         self.systemd.run("service", name, "restart")

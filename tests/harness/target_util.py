@@ -91,7 +91,7 @@ def full_backlog(stack, label):
     return target
 
 
-def send(daemon, client, kind="add", code=NOERROR):
+def send_logged(daemon, client, kind="add", code=NOERROR):
     """Sends an update and checks its RCODE. Returns its log line, which is
     written once all targets have finished."""
     start = daemon.mark()

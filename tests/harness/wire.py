@@ -88,6 +88,7 @@ class Key:
 
 
 GOLDEN_KEY = Key("key.example.", bytes(range(64)))
+HALF_KEY = Key("half.example.", b"H" * 32)  # accepts 16-octet MACs
 ZONE = "example.test"
 
 

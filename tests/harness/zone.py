@@ -12,7 +12,7 @@ from wire import (ANY, CNAME, IN, NOERROR, NONE, NS, NXDOMAIN, NXRRSET, SOA,
                   YXDOMAIN, YXRRSET)
 
 
-class Record(NamedTuple):
+class ModelRecord(NamedTuple):
     """A record of any section; the arguments of wire.rr()."""
 
     owner: str
@@ -80,8 +80,8 @@ class Zone(NamedTuple):
 
     def records(self, *names):
         """Returns the records of these names, by default of all."""
-        return [Record(name, rtype, IN, self.ttls.get((name, rtype), 3600),
-                       rdata)
+        return [ModelRecord(name, rtype, IN, self.ttls.get((name, rtype), 3600),
+                            rdata)
                 for name in names or {self.origin, *self.contents}
                 for rtype, rdata in self.content(name)]
 

@@ -6,7 +6,8 @@ import re
 import pytest
 
 import fake
-from daemon_util import assert_responds, update, wait_for
+from daemon_util import assert_responds, wait_for
+from target_util import update
 
 pytestmark = pytest.mark.asan
 
@@ -51,7 +52,7 @@ def test_status_is_down_with_all_targets_disabled(controlled):
     daemon.ctl("disable", "two")
     assert "state      down" in daemon.ctl("status", status=2)
     with daemon.udp_client() as client:
-        assert client.exchange_now(update()) is None
+        assert client.exchange_now(update("h1")) is None
     daemon.wait_log("every target of this zone was disabled")
 
 

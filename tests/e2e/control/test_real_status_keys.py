@@ -15,8 +15,8 @@ import status_check
 import wire
 from servers import (FORWARD, HOST, REVERSE4, ExportedKeaD2, free_port,
                      random_key)
-from status_util import (TARGET_TIMEOUT_S, ZONES, check, output, report,
-                         start_with_zones, wait_down)
+from status_util import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status, output,
+                         report, start_with_zones, wait_down)
 from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, claim, eventually,
                       reconfigure, renew)
 
@@ -136,7 +136,7 @@ def test_key_fault_lasts_until_the_key_changes_or_for_a_while(rig, shim):
     eventually(lambda: report(daemon)["state"], "OK")
     send_with_wrong_secret()
     shim.mono_s += KEY_FAULT_S
-    check(daemon, "OK", {daemon.keys[0]: ZONES})
+    check_status(daemon, "OK", {daemon.keys[0]: STATUS_ZONES})
 
 
 @pytest.mark.parametrize("is_synced", [True, False])
@@ -145,16 +145,16 @@ def test_zone_that_the_servers_do_not_allow_fails_alone(rig, kind, is_synced):
     daemon, *servers = rig.quick_start(kind, kind)
     for server in servers:
         server.deny_keys(CHILD)
-    zones = [*ZONES, CHILD]
+    zones = [*STATUS_ZONES, CHILD]
     daemon.keys = [CLIENT_KEY.config(zones=zones)]
-    daemon.reload(sync_zones=zones if is_synced else ZONES)
-    assert f"key client. cannot update {CHILD}: {kind}-1 refuses" in check(
-        daemon, "failing", {CLIENT_KEY: zones})
+    daemon.reload(sync_zones=zones if is_synced else STATUS_ZONES)
+    text = check_status(daemon, "failing", {CLIENT_KEY: zones})
+    assert f"key client. cannot update {CHILD}: {kind}-1 refuses" in text
     eventually(lambda: {daemon.status(server)["state"] for server in servers},
                {"in sync"})
     for server in servers:
         server.deny_keys()
-    check(daemon, "OK", {CLIENT_KEY: zones})
+    check_status(daemon, "OK", {CLIENT_KEY: zones})
 
 
 def test_strategy_of_the_key_decides(rig):
@@ -163,7 +163,7 @@ def test_strategy_of_the_key_decides(rig):
         keys=[CLIENT_KEY.config(require_confirmation="available")])
     with daemon.without(other):
         wait_down(daemon, other)
-        check(daemon, "degraded")
+        check_status(daemon, "degraded")
 
 
 def can_confirm(strategy, states):
@@ -177,7 +177,7 @@ def can_confirm(strategy, states):
 def test_any_strategies_zones_and_outages(rig, seed):
     choose = random.Random(seed)
     servers = [rig.add(kind) for kind in KINDS]
-    served = choose.sample([ZONES, [FORWARD], [REVERSE4]], len(servers))
+    served = choose.sample([STATUS_ZONES, [FORWARD], [REVERSE4]], len(servers))
     keys = {random_key(f"{strategy}."): (strategy, choose.choice(served))
             for strategy in choose.sample(["all", "available", "any", 2], 3)}
     daemon = start_with_zones(
@@ -185,7 +185,7 @@ def test_any_strategies_zones_and_outages(rig, seed):
         keys=[key.config(require_confirmation=strategy, zones=zones)
               for key, (strategy, zones) in keys.items()])
     zones_by_key = {key: zones for key, (_, zones) in keys.items()}
-    check(daemon, "OK", zones_by_key)
+    check_status(daemon, "OK", zones_by_key)
     states = dict.fromkeys(servers, "up")
 
     def states_of(zone):
@@ -201,7 +201,7 @@ def test_any_strategies_zones_and_outages(rig, seed):
                    None)
         state = ("degraded" if all(expected.values()) else
                  "failing" if any(expected.values()) else "down")
-        check(daemon, state, zones_by_key)
+        check_status(daemon, state, zones_by_key)
 
     for server in choose.sample(servers, len(servers)):
         states[server] = "disabled" if choose.random() < 0.3 else "down"
@@ -227,4 +227,4 @@ def test_replays_of_a_stranger_are_not_critical(rig):
         with daemon.tcp_client(source="127.0.0.9") as client:
             client.exchange(request)
     eventually(lambda: report(daemon)["keys"][0]["rejected"], 3)
-    check(daemon, "OK")
+    check_status(daemon, "OK")

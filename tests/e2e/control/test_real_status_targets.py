@@ -10,7 +10,8 @@ import pytest
 import mux
 from guide import explained
 from servers import FORWARD, random_key, with_dnsproxy
-from status_util import TARGET_TIMEOUT_S, ZONES, check, report, wait_down
+from status_util import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status, report,
+                         wait_down)
 from sync_rig import (KINDS, QUICK_START, Daemon, claim, data, eventually,
                       reconfigure, renew, serial, stamps)
 
@@ -113,8 +114,8 @@ def test_outage_that_has_ended_is_only_a_recent_problem(rig, fault):
         eventually(lambda: report(daemon)["state"], "down")
         for name in "laptop", "phone":
             assert daemon.send(*claim(name, name)) == "SERVFAIL"
-        check(daemon, "down")
-    text = check(daemon, "OK")
+        check_status(daemon, "down")
+    text = check_status(daemon, "OK")
     assert "recent problems" in text and "ddns-muxctl" not in text
 
 
@@ -122,20 +123,22 @@ def test_advice_ends_with_the_outage(rig):
     daemon, _, server = rig.quick_start("knot", "knot",
                                         require_confirmation="all")
     with daemon.without(server, fault="refused"):
-        advice = re.search('"ddns-muxctl (disable.*?)"', check(daemon, "down"))
+        advice = re.search('"ddns-muxctl (disable.*?)"',
+                           check_status(daemon, "down"))
         daemon.ctl(*advice[1].split())
-        check(daemon, "degraded")
+        check_status(daemon, "degraded")
         daemon.ctl("enable", server.name)
-        check(daemon, "down")
+        check_status(daemon, "down")
         assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
-    for text in check(daemon, "OK"), daemon.ctl("lookup", "laptop", status=1):
+    for text in (check_status(daemon, "OK"),
+                 daemon.ctl("lookup", "laptop", status=1)):
         assert "a name server was down" in text and "disable" not in text
 
 
 def test_reload_that_changes_nothing_changes_no_status(rig):
     daemon, *_ = rig.quick_start("pdns", "pdns")
     daemon.reload()
-    assert "edit by hand only there" in check(daemon, "OK")
+    assert "edit by hand only there" in check_status(daemon, "OK")
 
 
 def test_names_that_a_server_rejects_are_not_critical(rig):
@@ -146,7 +149,7 @@ def test_names_that_a_server_rejects_are_not_critical(rig):
     for name in "tv-", "radio-":
         assert daemon.send(*claim(name, name)) == "REFUSED"
     eventually(lambda: report(daemon)["keys"][0]["failed"], 2)
-    check(daemon, "OK")
+    check_status(daemon, "OK")
 
 
 def add_with_disk(rig, kind):
@@ -166,14 +169,14 @@ def test_servers_that_cannot_write_are_critical(rig, kind, workers):
         assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
         eventually(lambda: "log and free disk space" in " ".join(
             daemon.ctl("status", status=None).split()), True)
-        check(daemon, "down")
+        check_status(daemon, "down")
         daemon.reload()
-        check(daemon, "down")
+        check_status(daemon, "down")
         for server in servers:
             server.set_disk_full(False)
         eventually(lambda: report(daemon)["state"], "OK")
         daemon.wait()
-    check(daemon, "OK")
+    check_status(daemon, "OK")
 
 
 def test_server_that_could_not_write_still_gets_updates(rig):
@@ -182,10 +185,10 @@ def test_server_that_could_not_write_still_gets_updates(rig):
     full.set_disk_full(True)
     freed.set_disk_full(True)
     assert daemon.send(*claim("laptop", "a")) == "SERVFAIL"
-    check(daemon, "down")
+    check_status(daemon, "down")
     freed.set_disk_full(False)
     daemon.update(*claim("laptop", "a"))
-    check(daemon, "degraded")
+    check_status(daemon, "degraded")
 
 
 def test_disks_that_fill_one_after_the_other_are_critical(rig):
@@ -209,7 +212,7 @@ def test_failed_write_test_is_repeated_after_a_pause(rig):
     eventually(lambda: report(daemon)["state"], "down")
     link = daemon.links[server]
     start_s = time.monotonic()
-    goal = link.updates + 2 * len(ZONES) * (pauses + 1)
+    goal = link.updates + 2 * len(STATUS_ZONES) * (pauses + 1)
     eventually(lambda: link.updates >= goal, True)
     assert time.monotonic() - start_s >= pauses * pause_s
 
@@ -225,11 +228,11 @@ def test_record_that_no_server_can_store_is_not_critical(rig):
                              for n in range(50))) == "SERVFAIL"
     eventually(lambda: serial(servers[0]) > before, True)  # the write test
     daemon.wait()
-    check(daemon, "OK")
+    check_status(daemon, "OK")
     assert not daemon.log.find("refusing", mark)
 
 
-@pytest.mark.parametrize("zone", ZONES, ids=["synced", "plain"])
+@pytest.mark.parametrize("zone", STATUS_ZONES, ids=["synced", "plain"])
 def test_failure_says_that_the_servers_are_slow(rig, zone):
     daemon, *_ = rig.start("knot", "knot", timeout_ms=500)
     for link in daemon.links.values():

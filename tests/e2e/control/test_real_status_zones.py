@@ -5,7 +5,8 @@ import re
 import pytest
 
 from servers import FORWARD, REVERSE4
-from status_util import ZONES, check, output, report, start_with_zones
+from status_util import (STATUS_ZONES, check_status, output, report,
+                         start_with_zones)
 from sync_rig import QUICK_START, Daemon, eventually, leases, reconfigure
 
 
@@ -44,13 +45,13 @@ def test_large_repair_ends_with_one_summary(rig):
     assert sum(" repaired in " in line for line in daemon.log.lines) == 1
 
 
-@pytest.mark.parametrize("synced", [ZONES, []], ids=["synced", "plain"])
+@pytest.mark.parametrize("synced", [STATUS_ZONES, []], ids=["synced", "plain"])
 def test_zone_whose_only_server_is_down_fails(rig, synced):
     _, only = rig.add("pdns"), rig.add("knot")
-    daemon = start_with_zones(rig, [[FORWARD], ZONES], sync_zones=synced)
-    check(daemon, "OK")
+    daemon = start_with_zones(rig, [[FORWARD], STATUS_ZONES], sync_zones=synced)
+    check_status(daemon, "OK")
     with daemon.without(only):
-        assert f"cannot update {REVERSE4}: knot-2 is down" in check(
+        assert f"cannot update {REVERSE4}: knot-2 is down" in check_status(
             daemon, "failing")
 
 
@@ -60,13 +61,13 @@ def test_zone_that_was_never_synced_needs_all_servers(rig):
     daemon.links[down].cut("refused")
     rig.stack.enter_context(daemon)
     advice = re.search('needs all name servers; [^"]*"ddns-muxctl (.*?)"',
-                       check(daemon, "down"))
+                       check_status(daemon, "down"))
     daemon.ctl(*advice[1].split())
-    check(daemon, "degraded")
+    check_status(daemon, "degraded")
 
 
 def test_refused_transfer_does_not_stop_updates(rig):
     rig.add("pdns")
     reconfigure(rig.add("pdns"), "dnsupdate=yes",
                 "dnsupdate=yes\ndisable-axfr=yes")
-    check(rig.daemon(**QUICK_START), "degraded")
+    check_status(rig.daemon(**QUICK_START), "degraded")

@@ -4,7 +4,7 @@ import pytest
 
 import mux
 from servers import FORWARD, REVERSE4
-from status_util import check, output
+from status_util import check_status, output
 from sync_rig import QUICK_START, STATIC, claim, eventually, reconfigure
 
 
@@ -34,5 +34,5 @@ def test_conflict_ends_wait_and_is_printed_once(rig):
     rig.add("knot")
     daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
     waited = daemon.ctl("wait", "--timeout", str(mux.ENDLESS_MS), status=1)
-    for text in " ".join(waited.split()), check(daemon, "degraded"):
+    for text in " ".join(waited.split()), check_status(daemon, "degraded"):
         assert text.count(f"printer.{FORWARD} is on") == 1

@@ -15,8 +15,8 @@ import pytest
 import mux
 import needs
 from client import TIMEOUT_S
-from control_client import (REQUEST_SIZE, connect, ctl_json, read_response,
-                            refused_waits, request)
+from control_client import (REQUEST_SIZE, connect, ctl_json, encode_command,
+                            read_response, refused_waits)
 from daemon_util import assert_responds
 from mux import muxctl, run
 
@@ -119,15 +119,16 @@ def test_fragmented_command_is_reassembled(controlled):
     daemon, *_ = controlled()
     daemon.ctl("wait")
     with connect(daemon) as peer:
-        for octet in request("status"):
+        for octet in encode_command("status"):
             peer.send(bytes([octet]))
         assert read_response(peer).startswith(b"0\nddns-mux")
 
 
 @pytest.mark.parametrize("junk", [
     b"\xff" * REQUEST_SIZE, b"status " * 100, b" " * 511 + b"\0",
-    request("status\n"), request("disable " + "x" * 400), bytes(512),
-    request("status --json --json"), request("a b c d e f")],
+    encode_command("status\n"), encode_command("disable " + "x" * 400),
+    bytes(512), encode_command("status --json --json"),
+    encode_command("a b c d e f")],
     ids=["binary", "unterminated", "spaces", "newline", "long-argument",
          "empty", "repeated-option", "too-many-arguments"])
 def test_malformed_command_is_harmless(controlled, junk):
@@ -149,7 +150,7 @@ def test_control_connections_are_limited(controlled):
     for peer in peers[:8]:
         peer.close()
     with peers[8], peers[9]:
-        peers[9].sendall(request("status"))
+        peers[9].sendall(encode_command("status"))
         assert read_response(peers[9]).startswith(b"0\n")
     for peer in peers:
         peer.close()
@@ -168,7 +169,7 @@ def test_burst_of_connections_is_queued(controlled, stack):
         for peer in peers:
             peer.settimeout(TIMEOUT_S)  # sets O_NONBLOCK
             peer.connect(str(daemon.socket))
-            peer.sendall(request("stats"))
+            peer.sendall(encode_command("stats"))
     finally:
         daemon.process.send_signal(signal.SIGCONT)
     for peer in peers:
@@ -180,7 +181,7 @@ def test_abandoned_command_is_not_executed(controlled):
     daemon, *_ = controlled()
     daemon.process.send_signal(signal.SIGSTOP)
     with connect(daemon) as peer:
-        peer.sendall(request("disable one"))
+        peer.sendall(encode_command("disable one"))
     daemon.process.send_signal(signal.SIGCONT)
     found = json.loads(daemon.ctl("status", "--json"))
     assert [t["state"] for t in found["targets"]] == ["up", "up"]

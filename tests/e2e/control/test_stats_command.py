@@ -3,7 +3,7 @@
 import pytest
 
 import wire
-from control_client import add, ctl_json
+from control_client import add_address, ctl_json
 from daemon_util import assert_responds, wait_for
 
 pytestmark = pytest.mark.asan
@@ -23,7 +23,7 @@ def test_stats_prints_counters(controlled):
 
 def test_stats_and_wait_print_json(synced, pair):
     daemon = synced(pair)
-    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    add_address(daemon.tcp[1], wire.GOLDEN_KEY, "a")
     wait_for(lambda: ctl_json(daemon, "stats")["rcodes"] == {"NOERROR": 1},
              "the update is not counted")
     found = ctl_json(daemon, "stats")

@@ -7,11 +7,11 @@ import re
 import pytest
 
 import fake
-import kea_updates
 import wire
-from control_client import add, zones
+from control_client import add_address, zone_status
 from daemon_util import assert_responds, wait_for
 from servers import send_update
+from wire import ZONE
 
 pytestmark = pytest.mark.asan
 
@@ -47,7 +47,7 @@ def test_status_shows_health_without_traffic(start, targets):
 
 def test_plain_zones_are_not_reported_in_sync(controlled):
     daemon, *_ = controlled()
-    assert zones(daemon) == {}
+    assert zone_status(daemon) == {}
     assert not re.search("equal|sync", daemon.ctl())
 
 
@@ -55,14 +55,14 @@ def test_status_counts_the_updates_that_a_down_target_misses(synced, pair):
     daemon = synced(pair)
     pair[1].stop()
     for name in "abc":
-        add(daemon.tcp[1], wire.GOLDEN_KEY, name)
-    row = rf"mem-2 .* down .*\n(  .*\n)*  {kea_updates.FORWARD}\.? +3 updates"
+        add_address(daemon.tcp[1], wire.GOLDEN_KEY, name)
+    row = rf"mem-2 .* down .*\n(  .*\n)*  {ZONE}\.? +3 updates"
     wait_for(lambda: re.search(row, daemon.ctl(status=None)), "not counted")
     daemon.ctl("reload")
-    assert [z["missed_updates"] for z in zones(daemon).values()] == [0, 3]
+    assert [z["missed_updates"] for z in zone_status(daemon).values()] == [0, 3]
     pair[1].start()
     daemon.ctl("wait")
-    assert zones(daemon)["mem-2"]["missed_updates"] == 0
+    assert zone_status(daemon)["mem-2"]["missed_updates"] == 0
     daemon.wait_log("mem-2: 3 names repaired")
 
 
@@ -83,21 +83,21 @@ def test_status_fits_80_columns(start):
 def test_missed_update_shows_and_survives_a_reload(synced, pair):
     daemon = synced(pair)
     pair[1].stop()
-    add(daemon.tcp[1], wire.GOLDEN_KEY, "a")
-    assert zones(daemon, 1)["mem-2"]["state"] != "in sync"
+    add_address(daemon.tcp[1], wire.GOLDEN_KEY, "a")
+    assert zone_status(daemon, 1)["mem-2"]["state"] != "in sync"
     pair[1].start()
     daemon.ctl("wait")
     pair[1].stop()
-    verified_s = zones(daemon)["mem-2"]["verified_at"]
+    verified_s = zone_status(daemon)["mem-2"]["verified_at"]
     daemon.rewrite(pair[::-1], **daemon.settings)
     daemon.ctl("reload")
-    assert zones(daemon)["mem-2"]["verified_at"] >= verified_s > 0
+    assert zone_status(daemon)["mem-2"]["verified_at"] >= verified_s > 0
     assert re.search(r'zone_repaired_total{target="mem-2".*} 1\n',
                      daemon.ctl("stats", "--prometheus"))
     daemon.rewrite([pair[0], {**pair[1].config(), "address": "127.0.0.1:1"}],
                    **daemon.settings)
     daemon.ctl("reload")
-    assert zones(daemon)["mem-2"]["verified_at"] == 0
+    assert zone_status(daemon)["mem-2"]["verified_at"] == 0
 
 
 def test_each_idle_shard_detects_an_outage(start):

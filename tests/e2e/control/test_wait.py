@@ -7,7 +7,7 @@ import pytest
 import fake
 import mux
 from client import TIMEOUT_S
-from control_client import add, refused_waits, zones
+from control_client import add_address, refused_waits, zone_status
 from daemon_util import wait_for
 
 pytestmark = pytest.mark.asan
@@ -15,11 +15,13 @@ pytestmark = pytest.mark.asan
 
 def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     daemon = synced(pair)
-    assert [z["state"] for z in zones(daemon, 0).values()] == ["in sync"] * 2
-    add(pair[0].address[1], pair[0].key, "x" * 50)
+    zones = zone_status(daemon, 0).values()
+    assert [zone["state"] for zone in zones] == ["in sync"] * 2
+    add_address(pair[0].address[1], pair[0].key, "x" * 50)
     daemon.ctl("wait", "--timeout", "1", status=1)
-    wait_for(lambda: zones(daemon)["mem-2"]["state"] == "conflict", "conflict")
-    zone = zones(daemon, 1)["mem-2"]
+    wait_for(lambda: zone_status(daemon)["mem-2"]["state"] == "conflict",
+             "conflict")
+    zone = zone_status(daemon, 1)["mem-2"]
     assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
     text = daemon.ctl("-v", status=1)
     assert zone["reason"] in " ".join(text.replace("\\\n", "").split())

@@ -13,8 +13,8 @@ import guide
 import mux
 import needs
 from daemon_util import wait_for
-from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH, Site, follows,
-                        holds, merged_into_kea, metadata, set_up)
+from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH, GuideSite,
+                        follows, holds, merged_into_kea, metadata, set_up)
 from hosts import LIMIT
 from namespace import free_port
 from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
@@ -246,7 +246,7 @@ def change_control_socket(kea):
 @pytest.mark.parametrize("origin", [
     "source", pytest.param("package", marks=pytest.mark.slow)])
 def test_example_works_as_a_service(stack, origin):
-    site = Site(stack)
+    site = GuideSite(stack)
     kea = site.hosts["kea"] = stack.enter_context(
         BootedHost(site.network, "kea", ADDRESSES["kea"]))
     kea.boot(stack)

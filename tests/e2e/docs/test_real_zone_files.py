@@ -11,7 +11,7 @@ import pytest
 from adopting_steps import (BindSigning, InlineBindSigning, KnotSigning,
                             PowerDnsSigning, owners)
 from guide_site import EMPTY_ZONE, compare, follows, holds
-from lived_in import NS1, NS2, PRIMARY, STATIC, records
+from lived_in import NS1, NS2, PRIMARY, ROLE_RECORDS, records_at
 from sync_rig import eventually
 
 BIND_FILE = "/var/lib/bind/example.org.zone"
@@ -36,14 +36,14 @@ def deploy(host, program, **wanted):
     """Returns when the server has loaded a file with these addresses."""
     number = serial(host) + SERIAL_STEP
     host.write("/root/new", "".join([
-        EMPTY_ZONE.replace(" 1 ", f" {number} "), STATIC[PRIMARY],
+        EMPTY_ZONE.replace(" 1 ", f" {number} "), ROLE_RECORDS[PRIMARY],
         *(f"{label} 3600 A {data}\n" for label, data in wanted.items())]))
     host.run(LOAD[program])
     eventually(lambda: serial(host) >= number, True)
 
 
 def addresses(site, server):
-    return {(label, data) for owner, rtype, data in records(site, server)
+    return {(label, data) for owner, rtype, data in records_at(site, server)
             if rtype == "A" and (label := owner.split(".")[0]) in LABELS}
 
 

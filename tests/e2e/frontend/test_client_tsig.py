@@ -121,14 +121,14 @@ TSIG_CASES = cases.table(
     ("empty-mac-error-16", cut(0, error=BADSIG), BAD),
     ("bad-truncated-mac", signed(mac=lambda m: bad_mac(m)[:16]), BAD),
     ("bad-truncated-mac-policy-16",
-     signed(cases.HALF_KEY, mac=lambda m: bad_mac(m)[:16]),
-     BAD, cases.HALF_KEY),
+     signed(wire.HALF_KEY, mac=lambda m: bad_mac(m)[:16]),
+     BAD, wire.HALF_KEY),
     ("badtrunc", cut(16), SIGNED(NOTAUTH, BADTRUNC)),
     ("badtrunc-31", cut(31), SIGNED(NOTAUTH, BADTRUNC)),
     ("badtrunc-sha1-10", cut(10, KEYS["hmac-sha1"]), SIGNED(NOTAUTH, BADTRUNC),
      KEYS["hmac-sha1"]),
-    *[(f"allowed-truncation-{n}", cut(n, cases.HALF_KEY), SIGNED(mac_min=n),
-       cases.HALF_KEY)
+    *[(f"allowed-truncation-{n}", cut(n, wire.HALF_KEY), SIGNED(mac_min=n),
+       wire.HALF_KEY)
       for n in (16, 24, 32)],
     ("badtime-late", shifted(-302), LATE),
     ("badtime-early", shifted(300 + MARGIN), LATE),
@@ -184,7 +184,7 @@ TSIG_CASES = cases.table(
 
 @pytest.mark.parametrize("case", TSIG_CASES, ids=cases.idents(TSIG_CASES))
 def test_tsig_is_verified(env, case):
-    cases.run(env, case)
+    cases.run_case(env, case)
 
 
 @pytest.mark.parametrize("text", ["hmac-foo", "gss-tsig", "hmac-sha257"],
@@ -245,12 +245,12 @@ def test_clock_skew_logging_is_rate_limited(env):
 
 def test_response_is_signed_with_the_request_key(env):
     with env.mux.udp_client() as client:
-        for key in (GOLDEN_KEY, cases.ZONE_KEY, cases.HALF_KEY):
+        for key in (GOLDEN_KEY, cases.ZONE_KEY, wire.HALF_KEY):
             client.send(sign(golden(), key))
         responses = [wire.parse(client.receive()) for _ in range(3)]
     owners = {msg.tsig.owner for msg in responses}
     assert owners == {wire.name(k.name) for k in
-                      (GOLDEN_KEY, cases.ZONE_KEY, cases.HALF_KEY)}
+                      (GOLDEN_KEY, cases.ZONE_KEY, wire.HALF_KEY)}
 
 
 def test_short_secret_is_a_warning(start, targets):
@@ -316,7 +316,7 @@ EDNS = cases.table(
 @pytest.mark.parametrize("case", EDNS, ids=cases.idents(EDNS))
 def test_edns_is_validated_and_not_forwarded(env, case):
     """A forwarded update has no additional record except its TSIG."""
-    cases.run(env, case)
+    cases.run_case(env, case)
 
 
 def test_response_has_opt_when_all_targets_are_down(start, stack):

@@ -228,7 +228,7 @@ ALL = HEADER + STRUCTURE + RULES
 @pytest.mark.parametrize("case", ALL, ids=cases.idents(ALL))
 @pytest.mark.valgrind
 def test_request_is_validated(env, case):
-    response, forwarded = cases.run(env, case)
+    response, forwarded = cases.run_case(env, case)
     for copy in forwarded:
         assert copy.transport == "tcp", "too large for UDP"
     if case.ident.startswith("long-names"):

@@ -17,12 +17,12 @@ import needs
 import wire
 from authority import ZoneServer
 from client import TIMEOUT_S, Closed, framed, remaining
-from daemon_util import memory_kb, update, wait_for, wait_for_counters
+from daemon_util import memory_kb, wait_for, wait_for_counters
 from expect import SIGNED, TSIG_ERROR, check
 from fake import healthy
 from mux import NO_DEADLINE, SHORT_MS
-from wire import (ANY, BADSIG, NOERROR, address, golden, message, rr,
-                  sign)
+from target_util import update
+from wire import ANY, BADSIG, NOERROR, address, golden, message, rr, sign
 
 TIMES = int(os.environ.get("FLOOD", "1"))
 BURST = 100  # datagrams that fit any listener's buffer
@@ -57,7 +57,7 @@ def flat_memory(daemon, more_kb=0):
     assert after <= before + more_kb + SLACK_KB
 
 
-def send_with_retry(client, make=update, key=wire.GOLDEN_KEY):
+def send_with_retry(client, make=lambda: update("h1"), key=wire.GOLDEN_KEY):
     """Sends newly signed requests until one gets a response, and checks it.
     Returns the number of attempts."""
     for attempt in range(1, int(TIMEOUT_S / RETRY_S)):
@@ -205,7 +205,7 @@ def test_excessive_fragmentation_closes_the_connection(start, targets):
     wait_for_counters(daemon, lambda c: c["tcp_read_limit"] == 1)
     daemon.wait_log("warning: client .*too many small segments")
     with daemon.tcp_client() as client:
-        request = update()
+        request = update("h1")
         data = framed(request)
         for at in range(0, 40):
             client.raw(data[at:at + 1])
@@ -460,7 +460,7 @@ def test_forwarding_loop_terminates(start, targets, stack):
     relay.own_default = lambda r: r.msg.opcode and healthy(r)
     relay.reset(lambda r: out.sendto(r.data, second.udp))
     with first.udp_client() as client:
-        client.send(update())
+        client.send(update("h1"))
         wait_for_counters(first, lambda c: c["no_response"] >= 2)
         assert len(relay.received) <= 2
         relay.own_default = healthy

@@ -49,4 +49,4 @@ def test_allowed_source_is_accepted(env):
     case = cases.Case("source", lambda: sign(golden(), cases.NEAR_KEY),
                       SIGNED(),
                       cases.NEAR_KEY)
-    cases.run(env, case, source="127.0.0.9")
+    cases.run_case(env, case, source="127.0.0.9")

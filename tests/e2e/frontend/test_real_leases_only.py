@@ -6,7 +6,7 @@ import pytest
 
 from mux import NO_DEADLINE
 from servers import FORWARD
-from sync_rig import CLIENT_KEY, KINDS, claim, dhcid, release, renew
+from sync_rig import CLIENT_KEY, KINDS, claim, dhcid_text, release, renew
 
 
 def attacks_on(name):
@@ -15,10 +15,11 @@ def attacks_on(name):
                claim("free", "one"), [f"delete {name} DHCID"],
                [f"nxdomain {name}"], [f"yxdomain {name}"],
                [f"yxrrset {name} DHCID"], [f"nxrrset {name} DHCID"],
-               [f"yxrrset {name} {dhcid('one')}"]]
+               [f"yxrrset {name} {dhcid_text('one')}"]]
     for lines, change in itertools.product(prereqs, (
             f"delete {name}", f"delete {name} A",
-            f"add {name} 60 A 192.0.2.66", f"add {name} 0 {dhcid('one')}")):
+            f"add {name} 60 A 192.0.2.66",
+            f"add {name} 0 {dhcid_text('one')}")):
         yield *lines, change
 
 

@@ -8,11 +8,11 @@ import time
 import pytest
 
 import wire
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, TSIG_ERROR, check
 from fake import Gate, drop, ok
 from mux import NO_DEADLINE, SHORT_MS
-from target_util import wait_up
+from target_util import update, wait_up
 from wire import NOTAUTH, golden, parse, sign
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.protocol]
@@ -34,7 +34,7 @@ def test_retransmission_in_flight_is_not_forwarded(start, targets, transport):
     gate = Gate()
     one.reset(gate)
     daemon = start([one])
-    request = update()
+    request = update("h1")
     with client_of(daemon, transport) as client:
         client.send(request)
         gate.wait(1)
@@ -50,7 +50,7 @@ def test_retransmission_in_flight_is_not_forwarded(start, targets, transport):
 def test_retransmission_gets_the_cached_response(start, targets, transport):
     one, = targets("one")
     daemon = start([one])
-    request = update()
+    request = update("h1")
     with client_of(daemon, transport) as client:
         first = client.exchange(request)
         check(first, request, SIGNED())
@@ -78,7 +78,7 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
     """The replay is detected by whichever worker receives it."""
     one, = targets("one")
     daemon = start([one], workers=workers)
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     for i in range(SOURCES):
@@ -93,7 +93,7 @@ def test_replay_from_another_source_is_not_forwarded(start, targets, workers):
 def test_replay_cache_survives_a_worker_crash(start, targets):
     one, = targets("one")
     daemon = start([one], workers=1)
-    request = update()
+    request = update("h1")
     old = daemon.workers()
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
@@ -157,7 +157,7 @@ def test_retransmission_after_no_response_is_forwarded(start, targets):
     one, = targets("one")
     one.reset(drop)
     daemon = start([one.config(timeout_ms=SHORT_MS)])
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         client.send(request)
         daemon.wait_update(client)
@@ -173,7 +173,7 @@ def test_replay_to_another_instance_needs_the_same_key(start, targets):
     one, = targets("one")
     own = wire.Key(wire.GOLDEN_KEY.name, b"2" * 32)
     daemons = start([one]), start([one]), start([one], [own])
-    request = update()
+    request = update("h1")
     for daemon, expected in zip(daemons, (SIGNED(), SIGNED(), TSIG_ERROR(16))):
         with daemon.udp_client() as client:
             check(client.exchange(request), request, expected)
@@ -197,7 +197,7 @@ def test_forged_request_is_not_cached(start, targets):
     """A forgery with the same MAC must not block the genuine request."""
     one, = targets("one")
     daemon = start([one])
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as other:
         forged = wire.flip(request, 40)
         check(other.exchange(forged), forged, TSIG_ERROR(16))

@@ -25,9 +25,8 @@ import mux
 import oracle
 import wire
 from generator import NOW
-from known_differences import (DIFFERENCES, HALF_KEY, HALF_ZONES, MAX_FUDGE,
-                               SERVED_ZONES)
-from wire import A, rr
+from known_differences import DIFFERENCES, HALF_ZONES, MAX_FUDGE, SERVED_ZONES
+from wire import A, HALF_KEY, rr
 
 pytestmark = pytest.mark.xdist_group("differential")
 
@@ -44,7 +43,7 @@ TARGET_KEYS = [wire.Key("one.example.", b"1" * 64, "hmac-sha512"),
 
 
 @dataclasses.dataclass
-class Result:
+class MuxResult:
     """The result of ddns-mux: counter name, response and forwarded updates."""
     cause: str
     response: bytes
@@ -77,8 +76,8 @@ def run_mux(directory, messages):
         stdout=subprocess.PIPE)
     for line in done.stdout.decode().splitlines():
         cause, response, *forwarded = line.split(" ")
-        yield Result(cause, bytes.fromhex(response.strip("-")),
-                     [bytes.fromhex(copy) for copy in forwarded])
+        yield MuxResult(cause, bytes.fromhex(response.strip("-")),
+                        [bytes.fromhex(copy) for copy in forwarded])
 
 
 def run_dnspython(data):
@@ -178,7 +177,7 @@ def test_documented_rejections_are_enforced(corpus):
     """No message is accepted that DIFFERENCES lists as rejected."""
     for data, result in corpus:
         if result.cause == ACCEPTED:
-            msg = known_differences.parse(data)
+            msg = known_differences.try_parse(data)
             found = [d.what for d in DIFFERENCES if d.is_refusal_of(msg)]
             assert not found, f"{found}: {data.hex()}"
 

@@ -35,7 +35,7 @@ needs_dhcpd = pytest.mark.skipif(
     not shutil.which("dhcpd", path="/usr/sbin:/usr/local/sbin"),
     reason="no ISC DHCP: Debian has none after release 13")
 KEY, ACME_KEY = random_key("admin."), random_key("acme.")
-GUIDE = [block for block in guide.read("CLIENTS")
+GUIDE = [block for block in guide.read_blocks("CLIENTS")
          if block.section.startswith("CLIENTS 3.")]
 ZONE = FORWARD.rstrip(".")
 

@@ -94,7 +94,7 @@ def note(text):
     print(time.strftime("%T"), text, flush=True)
 
 
-class Node(Host):
+class HaNode(Host):
     """One host of the pair."""
 
     def __enter__(self):
@@ -167,7 +167,7 @@ def expecting(node, *results):
     note(f"D2 on {node.name}: {', '.join(results) or 'nothing to do'}")
 
 
-class Client(DhcpClient):
+class HaClient(DhcpClient):
     def join(self, node, name, results=("ADD_SUCCEEDED",)):
         with expecting(node, *results):
             self.lease(name)
@@ -219,10 +219,10 @@ def check_degraded(node, *clients):
 @pytest.mark.slow
 def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     network = stack.enter_context(Network())
-    nodes = one, two = [stack.enter_context(Node(network, *host))
+    nodes = one, two = [stack.enter_context(HaNode(network, *host))
                         for host in ADDRESSES.items()]
     laptop, phone, printer, intruder = (
-        stack.enter_context(Client(network, "client", f"192.0.2.{number}"))
+        stack.enter_context(HaClient(network, "client", f"192.0.2.{number}"))
         for number in range(20, 24))
     one.boot()
     two.boot()

@@ -14,11 +14,12 @@ import pytest
 
 import mux
 from daemon_util import wait_for
-from kea_records import KEA_KEY, lease
+from kea_records import lease
+from key_cases import KEA_KEY
 from relay import Link
 from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
                      free_port, name_change, random_key, send_update)
-from sync_rig import KEY, PowerDNS, RndcBind, data, eventually
+from sync_rig import KEY, CachingPowerDNS, RndcBind, data, eventually
 
 BRANCH, REVERSE = "example.com.", "10.in-addr.arpa."
 ZONES = [FORWARD, BRANCH, REVERSE]
@@ -44,7 +45,7 @@ README_SYNCED = SYNCED | {"sync_zones": README[0], "sync_edits_from": "a"}
 Loss = collections.namedtuple("Loss", "broken delay_s")
 
 
-class Site:
+class OutageSite:
     """Kea, ddns-mux with the default timeouts, and name servers."""
 
     def __init__(self, stack, directory):
@@ -54,7 +55,7 @@ class Site:
         self.sent, self.delays = {}, {}  # times by lease
         self.pending, self.log_offset = {}, 0  # leases by DHCID
 
-    def add_servers(self, kind=PowerDNS, zones=BOTH):
+    def add_servers(self, kind=CachingPowerDNS, zones=BOTH):
         """zones are those of each server."""
         self.zones = [zone for zone in ZONES
                       if any(zone in served for served in zones)]
@@ -297,8 +298,8 @@ def disk_full(site):
 # Cases. Each returns its figures.
 
 
-def outage(site, fault, seconds, kind=PowerDNS, zones=BOTH, settings=SYNCED,
-           allowed=(0,), change=list):
+def outage(site, fault, seconds, kind=CachingPowerDNS, zones=BOTH,
+           settings=SYNCED, allowed=(0,), change=list):
     site.add_servers(kind, zones)
     if fault in (servers_refuse, servers_drop):
         site.add_links()
@@ -387,7 +388,7 @@ def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
 
     with concurrent.futures.ThreadPoolExecutor() as pool:
         ours, control = pool.map(
-            measure, [site, Site(site.stack, site.directory / "c")],
+            measure, [site, OutageSite(site.stack, site.directory / "c")],
             [True, False])
     assert ours.delay_s < CONFINED_S, (ours, control)
     # doc/HOW-IT-WORKS.md 3: a new zone needs all name servers.
@@ -460,30 +461,30 @@ QUICK = {
         *((outage, fault, 30) for fault in FAULTS),
         (one_entry, daemon_down), (two_daemons,), (staggered_return, 15),
         (wrong_key,), (refused_name,), (failing_name, 20),
-        (outage, databases_locked, 30, PowerDNS, BOTH, PLAIN),
-        (outage, databases_locked, 30, PowerDNS, BOTH,
+        (outage, databases_locked, 30, CachingPowerDNS, BOTH, PLAIN),
+        (outage, databases_locked, 30, CachingPowerDNS, BOTH,
          PLAIN | {"sync_zones": [FORWARD, BRANCH]})],
     "one forward zone": [(outage, *row) for row in (
         (forward_not_loaded, 30, RndcBind, README, PLAIN),
         (reverse_not_loaded_during_reboot, 20, RndcBind, README, README_SYNCED),
         (forward_returns_after_daemon, 15, RndcBind, README, PLAIN),
-        (server_reboots, 20, PowerDNS, BY_DIRECTION, PLAIN),
-        (database_locked, 110, PowerDNS, README, PLAIN, ONE_ROUND))],
+        (server_reboots, 20, CachingPowerDNS, BY_DIRECTION, PLAIN),
+        (database_locked, 110, CachingPowerDNS, README, PLAIN, ONE_ROUND))],
     "zone faults": [(broken_zone, *row) for row in (
         (zone_not_loaded, RndcBind, ONE, PLAIN),
         (zone_not_loaded, RndcBind, ONE, SYNCED | WORKERS),
-        (zone_on_no_server, PowerDNS, BOTH, SYNCED, 600),
-        (zone_added_during_outage, PowerDNS, BOTH,
+        (zone_on_no_server, CachingPowerDNS, BOTH, SYNCED, 600),
+        (zone_added_during_outage, CachingPowerDNS, BOTH,
          SYNCED | WORKERS | {"sync_zones": [FORWARD, REVERSE]}),
-        (inserts_fail, PowerDNS, ONE, SYNCED),
+        (inserts_fail, CachingPowerDNS, ONE, SYNCED),
         (zone_frozen, RndcBind, BOTH, SYNCED),
         (zone_frozen, Knot, BOTH, SYNCED))],
     "server faults": [(broken_zone, *row) for row in (
-        (server_stopped, PowerDNS, SEPARATE, PLAIN),
-        (server_drops, PowerDNS, SEPARATE, SYNCED | WORKERS),
+        (server_stopped, CachingPowerDNS, SEPARATE, PLAIN),
+        (server_drops, CachingPowerDNS, SEPARATE, SYNCED | WORKERS),
         (server_has_other_key, RndcBind, SEPARATE, SYNCED),
         (disk_full, RndcBind, SEPARATE, PLAIN | WORKERS),
-        (disk_full, PowerDNS, SEPARATE, SYNCED))]}
+        (disk_full, CachingPowerDNS, SEPARATE, SYNCED))]}
 SLOW = {
     "minute": [(outage, fault, 50) for fault in FAULTS],
     "minute of one zone": [(outage, *row) for row in (
@@ -493,12 +494,14 @@ SLOW = {
         (forward_not_loaded, 50, RndcBind, BOTH, PLAIN),
         (forward_returns_after_daemon, 30, RndcBind, ONE, SYNCED),
         (server_reboots, 50, Knot, SEPARATE, PLAIN | WORKERS),
-        (server_reboots, 50, PowerDNS, SEPARATE, SYNCED | WORKERS))],
+        (server_reboots, 50, CachingPowerDNS, SEPARATE, SYNCED | WORKERS))],
     "variants": [*((one_entry, fault) for fault in FAULTS[1:]),
-                 *((outage, fault, 30, PowerDNS, BOTH, PLAIN)
+                 *((outage, fault, 30, CachingPowerDNS, BOTH, PLAIN)
                    for fault in FAULTS)],
-    "limits": [(outage, daemon_down, 120, PowerDNS, BOTH, SYNCED, TWO_ROUNDS),
-               (outage, database_locked, 110, PowerDNS, BOTH, PLAIN, ONE_ROUND),
+    "limits": [(outage, daemon_down, 120, CachingPowerDNS, BOTH, SYNCED,
+                TWO_ROUNDS),
+               (outage, database_locked, 110, CachingPowerDNS, BOTH, PLAIN,
+                ONE_ROUND),
                (staggered_return, 25), (failing_name, 70),
                (broken_zone, zone_not_loaded, RndcBind, ONE, PLAIN, 0, 120)]}
 
@@ -510,7 +513,7 @@ SLOW = {
 def test_kea_retries(tmp_path_factory, cases):
     def run(directory, case, *arguments):
         with contextlib.ExitStack() as stack:
-            return case(Site(stack, directory), *arguments)
+            return case(OutageSite(stack, directory), *arguments)
 
     with concurrent.futures.ThreadPoolExecutor(len(cases)) as pool:
         futures = [pool.submit(run, tmp_path_factory.mktemp("kea"), *case)

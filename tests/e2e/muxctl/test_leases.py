@@ -24,9 +24,10 @@ import needs
 import wire
 from authority import Transfer, ZoneServer, name_text
 from daemon_util import Syslog, syslog_of
-from kea_updates import FORWARD, REVERSE
+from kea_updates import REVERSE
 from mux import muxctl
 from namespace import MOUNTS, free_port, private_dev, run_unshared
+from wire import ZONE
 
 pytestmark = pytest.mark.asan
 
@@ -36,8 +37,8 @@ CONFIG = {"Dhcp4": {
     "dhcp-ddns": {"enable-updates": True},
     "subnet4": [{"id": 1, "subnet": "192.0.2.0/24",
                  "pools": [{"pool": "192.0.2.100-192.0.2.199"}]}]}}
-ZONES = [FORWARD, REVERSE]
-HOST, ADDRESS = f"pc.{FORWARD}.", "192.0.2.100"
+ZONES = [ZONE, REVERSE]
+HOST, ADDRESS = f"pc.{ZONE}.", "192.0.2.100"
 REPAIR = ("--repair", "--yes")
 RESULT_EMPTY, STATE_RECLAIMED = 3, 2
 LIMIT_S = 90
@@ -63,7 +64,8 @@ class ScriptedKea(socketserver.UnixStreamServer):
         self.path, self.leases, self.faults = path, [], {}
         self.named = []  # the leases that a query by name finds
         self.commands, self.users, self.peer_pid = [], set(), None
-        threading.Thread(target=self.serve_forever, args=[mux.POLL_S]).start()
+        threading.Thread(target=self.serve_forever,
+                         args=[mux.CTL_POLL_S]).start()
 
     def __exit__(self, *unused):
         self.shutdown()
@@ -97,7 +99,7 @@ class ScriptedKea(socketserver.UnixStreamServer):
             sock.sendall(response(sock) if callable(response) else response)
 
 
-class Site:
+class LeaseSite:
     """Plain fan-out, with the records of a lease that has ended."""
 
     def __init__(self, daemon, servers, kea):
@@ -112,7 +114,7 @@ class Site:
 
     def break_forward_zone(self, fault):
         def is_affected(r):
-            return r.msg.updates and r.msg.zone[0].owner == wire.name(FORWARD)
+            return r.msg.updates and r.msg.zone[0].owner == wire.name(ZONE)
         for server in self.servers:
             server.default = lambda r, server=server: (
                 fault if is_affected(r) else server.serve)(r)
@@ -137,7 +139,7 @@ def fixture_make_site(stack, start, pair):
                        listen_udp=f"{host}:{free_port()}", audit_log=True,
                        control_socket=True, **mux.LONG_DEADLINE)
         kea = stack.enter_context(ScriptedKea(daemon.directory / "kea"))
-        return Site(daemon, servers, kea)
+        return LeaseSite(daemon, servers, kea)
     return make
 
 
@@ -150,12 +152,12 @@ def key(name, **settings):
 
 def test_text_and_json_list_the_same_hosts(make_site):
     site = make_site()
-    site.kea.leases.append(lease(f"x\x1b[2J.{FORWARD}", "192.0.2.101"))
-    site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
+    site.kea.leases.append(lease(f"x\x1b[2J.{ZONE}", "192.0.2.101"))
+    site.edit(kea_records.dhcid_record(f"tv.{ZONE}.", "tv", HOST))
     *lines, totals = site.run(status=1).stdout.splitlines()
     assert lines[0] == (f"stale     {HOST} {ADDRESS} (A, PTR): "
                         "its lease has ended")
-    assert lines[1].startswith(f"stale     tv.{FORWARD}. (DHCID): ")
+    assert lines[1].startswith(f"stale     tv.{ZONE}. (DHCID): ")
     assert lines[2].startswith("skipped   x\\027")
     assert totals.startswith("2 stale, 0 missing, 0 unleased, 0 taken, 1 skip")
     found = json.loads(site.run("--json", status=1).stdout)
@@ -313,7 +315,7 @@ CHANGES = {
 @pytest.mark.parametrize("change", CHANGES)
 def test_change_during_the_prompt_is_respected(make_site, stack, change):
     def forward_records():
-        return [s.zones[f"{FORWARD}."].contents for s in site.servers]
+        return [s.zones[f"{ZONE}."].contents for s in site.servers]
     site = make_site()
     keyboard, terminal = pty.openpty()
     process = stack.enter_context(subprocess.Popen(
@@ -374,8 +376,8 @@ def test_dhcid_stays_beside_a_record_that_was_added_by_hand(make_site):
 def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site = make_site()
     if fault is fake.drop:  # only the first deletion waits for its timeout
-        site.edit(kea_records.dhcid_record(f"tv.{FORWARD}.", "tv", HOST))
-    site.edit(*kea_records.reverse("client", f"tv.{FORWARD}.", "192.0.2.101"))
+        site.edit(kea_records.dhcid_record(f"tv.{ZONE}.", "tv", HOST))
+    site.edit(*kea_records.reverse("client", f"tv.{ZONE}.", "192.0.2.101"))
     site.kea.leases.append(lease("", "192.0.2.101", STATE_RECLAIMED))
     site.break_forward_zone(fault)
     (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
@@ -388,7 +390,7 @@ def test_broken_zone_does_not_stop_the_others(make_site, fault):
 def test_proof_outlasts_a_failed_deletion(make_site):
     """The proof is the DHCID at the reverse name."""
     site = make_site()
-    site.kea.leases = [lease(f"tv.{FORWARD}.") | {"cltt": 1 << 32}]
+    site.kea.leases = [lease(f"tv.{ZONE}.") | {"cltt": 1 << 32}]
     site.break_forward_zone(fake.rcode(wire.REFUSED))
     assert "to send again: 1" in site.run(*REPAIR, status=1).stdout
     site.assert_unchanged()
@@ -431,7 +433,7 @@ def test_repair_waits_only_for_a_syslog_that_reads(make_site, tmp_path, reader):
                 syslog.wait(name)
                 threading.Event().wait(0.05)  # sets the rate of the reader
             assert process.wait(LIMIT_S) == 0
-    site, names = make_site(), [f"x{n}.{FORWARD}." for n in range(10, 40)]
+    site, names = make_site(), [f"x{n}.{ZONE}." for n in range(10, 40)]
     site.edit(*(kea_records.dhcid_record(name, "x", name) for name in names))
     run_unshared(MOUNTS, run)
     assert not site.types()
@@ -469,7 +471,7 @@ def test_several_keys_for_leases_are_no_error(make_site):
 
 
 def test_parents_records_in_a_child_zone_are_ignored(make_site, stack):
-    zones = [*ZONES, f"pc.{FORWARD}"]
+    zones = [*ZONES, f"pc.{ZONE}"]
     server = stack.enter_context(ZoneServer("one", zones))
     site = make_site(key("kea.", zones=zones), servers=[server])
     server.zones = dict(reversed(server.zones.items()))  # the child first
@@ -477,7 +479,7 @@ def test_parents_records_in_a_child_zone_are_ignored(make_site, stack):
 
 
 def test_only_real_zones_of_keas_key_are_transferred(make_site):
-    site = make_site(key("kea.", zones=[*ZONES, "arpa", f"sub.{FORWARD}"]),
+    site = make_site(key("kea.", zones=[*ZONES, "arpa", f"sub.{ZONE}"]),
                      key("acme.", zones="example.net", types="TXT"))
     site.kea.leases = [lease()]
     site.run(status=0)
@@ -488,12 +490,12 @@ def test_configuration_without_zones_cannot_be_judged(make_site):
     assert 'in the "zones" of Kea' in site.run(status=2).stderr
 
 
-@pytest.mark.parametrize("unlisted", [f"lab.{FORWARD}", REVERSE])
+@pytest.mark.parametrize("unlisted", [f"lab.{ZONE}", REVERSE])
 def test_lease_in_an_unlisted_zone_is_not_sent(make_site, stack, unlisted):
-    zones = [f"lab.{FORWARD}", *ZONES]
+    zones = [f"lab.{ZONE}", *ZONES]
     listed = [zone for zone in zones if zone != unlisted]
     site = make_site(key("kea.", zones=[*listed, "arpa"]),
                      servers=[stack.enter_context(ZoneServer("one", zones))])
-    site.kea.leases = [lease(f"tv.lab.{FORWARD}", "192.0.2.101")]
+    site.kea.leases = [lease(f"tv.lab.{ZONE}", "192.0.2.101")]
     assert "does not list" in site.run(*REPAIR, status=0).stdout
     site.assert_unchanged()

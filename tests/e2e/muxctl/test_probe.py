@@ -12,7 +12,7 @@ import kea_updates
 import needs
 import wire
 from fake import by_transport, clock_ahead, custom_reply, drop, ok, unsigned
-from wire import NOTAUTH, REFUSED
+from wire import NOTAUTH, REFUSED, ZONE
 
 pytestmark = pytest.mark.tsan
 
@@ -120,17 +120,17 @@ def test_probe_reports_what_it_cannot_test(start, targets):
 
 
 def test_probe_warns_of_high_latency_in_a_synced_zone(synced, pair):
-    daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
+    daemon = synced(pair, sync_zones=[ZONE])
     pair[0].default = fake.after(0.2, pair[0].serve)
     assert re.match(r"OK: .* dns-server-timeout to \d{4}$",
-                    daemon.ctl("probe", "mem-1", kea_updates.FORWARD))
+                    daemon.ctl("probe", "mem-1", ZONE))
     assert "timeout" not in daemon.ctl("probe", "mem-1", kea_updates.REVERSE)
 
 
 @pytest.mark.parametrize("stale_responses, status", [(3, 0), (1000, 1)])
 def test_probe_waits_until_an_update_is_served(synced, pair, stale_responses,
                                                status):
-    daemon = synced(pair, sync_zones=[kea_updates.FORWARD])
+    daemon = synced(pair, sync_zones=[ZONE])
     daemon.stop()
     left = 0
 
@@ -144,4 +144,4 @@ def test_probe_waits_until_an_update_is_served(synced, pair, stale_responses,
             return r.reply(aa=1)
         return pair[0].serve(r)
     pair[0].default = lag
-    daemon.ctl("probe", "mem-1", kea_updates.FORWARD, status=status)
+    daemon.ctl("probe", "mem-1", ZONE, status=status)

@@ -9,8 +9,8 @@ import shlex
 import pytest
 
 import guide
-from guide_site import (D2, D2_CONF, D2_SECRET, EMPTY_ZONE, INIT, MUX_CONF,
-                        ZONES, ZONE_DIR, Site, for_installed_kea, holds,
+from guide_site import (D2, D2_CONF, D2_SECRET, EMPTY_ZONE, GUIDE_ZONES, INIT,
+                        MUX_CONF, ZONE_DIR, GuideSite, for_installed_kea, holds,
                         metadata, with_long_timeouts)
 
 pytestmark = pytest.mark.xdist_group("setup")
@@ -26,7 +26,7 @@ TARGET = 'targets = ({ name = "t"; address = "192.0.2.1"; unsigned = true; });'
 @pytest.fixture(scope="module", name="shared_site")
 def fixture_shared_site():
     with contextlib.ExitStack() as stack:
-        yield Site(stack)
+        yield GuideSite(stack)
 
 
 @pytest.fixture(name="kea")
@@ -277,7 +277,7 @@ def feed_powerdns(site, text, zones):
                "default-soa-content=ns.test hostmaster.test 1 60 60 600 60")
     for zone in zones:
         host.run(f"pdnsutil create-zone -- {shlex.quote(zone)} ns.example.net")
-    for zone in ZONES:  # other-key would lock out an unsigned target
+    for zone in GUIDE_ZONES:  # other-key would lock out an unsigned target
         host.run(f"pdnsutil set-meta {zone} TSIG-ALLOW-DNSUPDATE")
     assert "restarted PowerDNS" in site.ssh(text, host.name)
     old = metadata(host)
@@ -328,7 +328,7 @@ def test_export_lets_kea_register_a_lease(empty_site, program, address, feed,
                                           key):
     site, kea, more = empty_site, empty_site.kea, (IP6, *HOSTILE)
     kea.run(shlex.join(["ddns-muxctl", "init", f"t={address}",
-                        *(f"--zone={zone}" for zone in ZONES + more)]))
+                        *(f"--zone={zone}" for zone in GUIDE_ZONES + more)]))
     site.edit(MUX_CONF, lambda old: with_long_timeouts(MUX_CONF, re.sub(
         r"\btsig = {.*?};", key, old).replace(
             'key_file = "kea-ddns-key.key"',

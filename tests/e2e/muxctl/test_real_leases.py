@@ -22,12 +22,12 @@ import mux
 import needs
 from client import TIMEOUT_S
 from daemon_util import suspended, syslog_of, wait_for
-from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, hook,
-                       next_second, records)
+from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, all_data,
+                       hook, next_second)
 from namespace import free_port
 from servers import (FORWARD, HOST, REVERSE4, REVERSE6, ZONES, kea_version,
                      random_key)
-from sync_rig import CHILD, KINDS, dhcid, eventually
+from sync_rig import CHILD, KINDS, dhcid_text, eventually
 
 D2_QUEUE = 1024  # requests
 STATE_RECLAIMED = 2
@@ -92,7 +92,7 @@ def test_outage_in_both_families(rig, kinds):
             kea.join(v + "moved", 104)
             kea.join(v + "old", 102, f"{v}renamed".encode())
             kea.join("heir", 110, f"{v}name".encode())  # the name does
-    with rig.unchanged(records):
+    with rig.unchanged(all_data):
         assert listed(dhcp.run(status=1)) == {
             line.replace(" ", f" v{family}", 1) for family in (4, 6)
             for line in ("stale gone 100", "stale moved 101", "stale old 102",
@@ -247,7 +247,7 @@ def test_plain_fan_out_with_a_server_that_was_down(rig):
 
 def test_one_repair_suffices_with_a_lagging_server(dhcp):
     """The deletion that frees a name is confirmed before one server has it."""
-    dhcp.edit(f"add new 600 {dhcid('previous')}")
+    dhcp.edit(f"add new 600 {dhcid_text('previous')}")
     dhcp.daemon.wait()
     dhcp.kea.insert("new", 100, f"new.{FORWARD}")
     slow = dhcp.rig.servers[1]
@@ -314,7 +314,7 @@ def test_outage_of_ten_minutes(rig):
     dhcp.daemon = dhcp.start_daemon(
         listen_udp=dhcp.daemon.settings["listen_udp"])
     dhcp.settle(dhcp.kea)
-    assert records(rig.servers[0]) != records(rig.control)
+    assert all_data(rig.servers[0]) != all_data(rig.control)
     if kea_version() > (2, 2):
         # Kea knows only the last client of an address (CLIENTS 1.4).
         remaining = listed(
@@ -334,7 +334,7 @@ def test_deletions_use_the_key_of_kea(dhcp):
     dhcp.repair()
     dhcp.assert_like_control()
     dhcp.daemon.stop()
-    assert {entry["key"] for entry in audit_lines.parse(dhcp.daemon.log.lines)
+    assert {entry["key"] for entry in audit_lines.entries(dhcp.daemon.log.lines)
             if "gone." in str(entry)} == {"kea."}
 
 
@@ -350,7 +350,7 @@ def test_records_can_be_restored_from_syslog(dhcp, tmp_path):
     with dhcp.outage():
         dhcp.kea.join("roamer", 160)
         six.expire(100)
-    before = records(server)
+    before = all_data(server)
     log = "\n".join(syslog_of(dhcp.repair, tmp_path))
     assert logged("sending") == {
         f"new.{FORWARD} 192.0.2.102": "it has a lease, but lacks these records",
@@ -359,14 +359,14 @@ def test_records_can_be_restored_from_syslog(dhcp, tmp_path):
     assert set(logged("deleting").values()) == {"its lease has ended"}
     assert not logged("may not have deleted")
     removed = [*logged("deleting"), *logged("replacing")]
-    assert len(removed) == len(before - records(server))
+    assert len(removed) == len(before - all_data(server))
     for record in removed:
         zone, = filter(record.split()[0].endswith, ZONES)
         if "DHCID" not in record:  # as the manual advises
             dhcp.edit("add " + record.replace(" IN ", " "), zone=zone)
     dhcp.daemon.wait()
     dhcp.assert_no_repair()
-    assert {line.split()[2] for line in before - records(server)} == {"DHCID"}
+    assert {line.split()[2] for line in before - all_data(server)} == {"DHCID"}
 
 
 def test_names_in_mixed_case(dhcp):
@@ -454,7 +454,7 @@ def prompt(dhcp, reply, status):
 
 def test_declining_changes_nothing(dhcp):
     lose_updates(dhcp)
-    with dhcp.rig.unchanged(records), prompt(dhcp, b"n\n", 1) as shown:
+    with dhcp.rig.unchanged(all_data), prompt(dhcp, b"n\n", 1) as shown:
         assert listed(shown.decode()) == LOST
 
 
@@ -467,7 +467,7 @@ def test_host_returns_while_the_prompt_waits(dhcp):
     assert re.search(rb"\r[^\n]*\d+ of \d+", shown), "no progress"
     dhcp.assert_like_control()
     dhcp.daemon.stop()
-    audit = str(audit_lines.parse(dhcp.daemon.log.lines))
+    audit = str(audit_lines.entries(dhcp.daemon.log.lines))
     assert "new." in audit and "gone." not in audit
 
 
@@ -628,7 +628,7 @@ def test_two_sites_with_the_same_addresses(rig, domain):
         dhcp.keas = [kea]
         dhcp.repair()
     dhcp.wait_equal()
-    assert {line.split()[0] for line in records(rig.servers[0])
+    assert {line.split()[0] for line in all_data(rig.servers[0])
             if line.endswith(f" A {branch.address(100)}")} == {
         f"ours.{domain}", f"theirs.{CHILD}"}
 

@@ -13,7 +13,7 @@ from typing import NamedTuple
 import pytest
 
 import wire
-from dhcp_site import DhcpSite, Kea6, KeaDhcp, duid, next_second, records
+from dhcp_site import DhcpSite, Kea6, KeaDhcp, all_data, duid, next_second
 from servers import FORWARD, REVERSE4
 
 CLIENTS = [f"dual{number}" for number in range(12)]
@@ -24,34 +24,34 @@ OUTAGE_STEPS_MAX = 3
 BLOCKED = 4  # an exit status
 
 
-class Record(NamedTuple):
+class TextRecord(NamedTuple):
     owner: str
     rtype: str
     data: str
 
 
-class Lease(NamedTuple):
+class DhcpLease(NamedTuple):
     kea: KeaDhcp
     client: str
     number: int
     label: str
 
     def forward(self):
-        return Record(f"{self.label}.{FORWARD}",
-                      "A" if self.kea.FAMILY == 4 else "AAAA",
-                      self.kea.address(self.number))
+        return TextRecord(f"{self.label}.{FORWARD}",
+                          "A" if self.kea.FAMILY == 4 else "AAAA",
+                          self.kea.address(self.number))
 
     def reverse(self):
         name, _, address = self.forward()
-        return Record(ipaddress.ip_address(address).reverse_pointer + ".",
-                      "PTR", name)
+        return TextRecord(ipaddress.ip_address(address).reverse_pointer + ".",
+                          "PTR", name)
 
     def can_have_name(self, found):
         """Whether the name is free, or has the client's DHCID (RFC 4701)."""
         name = self.forward().owner
         digest = hashlib.sha256(duid(self.client) + wire.name(name)).digest()
         dhcid = base64.b64encode(b"\0\2\1" + digest).decode()
-        return (Record(name, "DHCID", dhcid) in found or
+        return (TextRecord(name, "DHCID", dhcid) in found or
                 all(record.owner != name for record in found))
 
 
@@ -61,11 +61,11 @@ def records_of(leases):
 
 
 def content(server):
-    fields = (line.split(None, 3) for line in records(server))
-    return {Record(owner, rtype, data) for owner, _, rtype, data in fields}
+    fields = (line.split(None, 3) for line in all_data(server))
+    return {TextRecord(owner, rtype, data) for owner, _, rtype, data in fields}
 
 
-class History:
+class LeaseHistory:
     """A host is a client in one address family."""
 
     def __init__(self, dhcp, seed):
@@ -89,8 +89,8 @@ class History:
 
     def join(self, kea, client, label):
         subnet = self.random.choice(SUBNETS[kea.FAMILY])
-        self.renew(Lease(kea, client, self.choose_number(kea, client, subnet),
-                         label))
+        self.renew(DhcpLease(kea, client,
+                             self.choose_number(kea, client, subnet), label))
 
     def renew(self, lease):
         print("join", lease.client, *lease.forward())
@@ -249,7 +249,7 @@ class History:
 def test_random_history(rig, seed):
     dhcp = DhcpSite(rig)
     dhcp.add_kea(Kea6)
-    history = History(dhcp, seed)
+    history = LeaseHistory(dhcp, seed)
     for _ in range(ROUNDS):
         history.step()
         history.edit()

@@ -16,9 +16,9 @@ import pytest
 from daemon_util import wait_for
 from guide import explained
 from relay import Link
-from servers import (FORWARD, HOST, KINDS, Knot, PowerDNS, Yadifa, find_program,
-                     random_key, with_dnsproxy, without_metadata)
-from sync_rig import CLASSES, InlineBind, lookup, marker
+from servers import (BASE_CLASSES, FORWARD, HOST, Knot, PowerDNS, Yadifa,
+                     find_program, random_key, with_dnsproxy, without_metadata)
+from sync_rig import RIG_CLASSES, InlineBind, lookup, marker
 
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
@@ -82,7 +82,7 @@ def run_probe(group, start, kind, fault, status):
                       **clock(fault))
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", BASE_CLASSES)
 @pytest.mark.parametrize("fault", DIAGNOSES)
 def test_probe_diagnoses_the_server(group, start, kind, fault):
     expected = DIAGNOSES[fault][COLUMNS.index(kind)]
@@ -95,7 +95,7 @@ def test_probe_diagnoses_the_server(group, start, kind, fault):
     assert group.servers[kind].axfr() == before
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", BASE_CLASSES)
 def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     server = group.servers[kind]
     server.freeze()
@@ -108,7 +108,7 @@ def test_probe_distinguishes_timeout_from_unreachable(group, start, kind):
     assert OK in run_probe(group, start, kind, "nothing", 0)
 
 
-@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("kind", BASE_CLASSES)
 @pytest.mark.parametrize("fault", ["nothing", "name", "secret"])
 def test_status_shows_a_wrong_key_without_clients(group, start, kind, fault):
     """Knot checks a key only for a zone that it serves."""
@@ -136,7 +136,7 @@ def test_status_shows_a_wrong_key_without_clients(group, start, kind, fault):
 def test_revoked_permission_is_named(stack, start, tmp_path, kind, part, old,
                                      new, expected):
     server = stack.enter_context(
-        KINDS[kind](tmp_path, [random_key("mux.")], [FORWARD]))
+        BASE_CLASSES[kind](tmp_path, [random_key("mux.")], [FORWARD]))
     daemon = start([server.as_target(kind)], [CLIENT_KEY], control_socket=True,
                    sync_zones=[FORWARD])
     daemon.ctl("wait")
@@ -259,7 +259,7 @@ def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
     the zone has no marker yet, and change nothing else."""
     servers = [stack.enter_context(
         kind(tmp_path / name, [random_key("mux.")], [FORWARD]))
-        for name, kind in KINDS.items()]
+        for name, kind in BASE_CLASSES.items()]
     for server in servers:
         server.edit("add static 60 A 192.0.2.1", "add * 60 CNAME static")
     before = servers[0].axfr()
@@ -291,7 +291,7 @@ def test_probe_is_harmless_even_if_killed(stack, start, tmp_path, is_marked):
 def test_probe_names_a_shared_database(stack, start, tmp_path, is_cached):
     """A write through one PowerDNS does not clear the other's cache."""
     keys = [random_key("mux.")]
-    one, two = (CLASSES["pdns"](tmp_path / name, keys, [FORWARD])
+    one, two = (RIG_CLASSES["pdns"](tmp_path / name, keys, [FORWARD])
                 for name in ("one", "two"))
     two.TEMPLATE = two.TEMPLATE.replace("{dir}/pdns.sqlite3", str(one.database))
     targets = [stack.enter_context(s).as_target(s.dir.name) for s in (one, two)]
@@ -312,7 +312,7 @@ def test_probe_names_a_shared_database(stack, start, tmp_path, is_cached):
 def test_probe_names_a_secondary_that_forwards_updates(stack, start, tmp_path):
     """It forwards the test for a shared database, too."""
     keys = [random_key("mux.")]
-    one, two = (KINDS["bind"](tmp_path / name, keys, [FORWARD])
+    one, two = (BASE_CLASSES["bind"](tmp_path / name, keys, [FORWARD])
                 for name in ("one", "two"))
     targets = [stack.enter_context(one).as_target("one")]
     two.ZONE = two.ZONE.replace("update", "update-forwarding").replace(

@@ -19,7 +19,8 @@ from sync_rig import data, stamp_owner, version
 
 KEY = random_key("mux.")
 CLIENT_KEY = random_key("client.")
-KINDS = {"pdns": PowerDNS, "pdns2": PowerDNS, "bind": Bind, "knot": Knot}
+CLASS_BY_NAME = {"pdns": PowerDNS, "pdns2": PowerDNS, "bind": Bind,
+                 "knot": Knot}
 MIXED = ("pdns", "bind", "knot")
 # Without stamps, a difference is confirmed after this time.
 SHORT_TIMEOUT = {"timeout_ms": 3000}
@@ -51,7 +52,7 @@ def at_prompt(command, answer="y", status=0):
         assert process.wait(TIMEOUT_S) == status, shown
 
 
-class Site:
+class SharedZone:
     """One zone on some servers, and a daemon."""
 
     def __init__(self, start, servers, zone, is_synced):
@@ -116,13 +117,13 @@ def fixture_farm(tmp_path_factory):
     with contextlib.ExitStack() as exit_stack:
         yield {name: exit_stack.enter_context(kind(directory / name, [KEY],
                                                    zones))
-               for name, kind in KINDS.items()}, iter(zones)
+               for name, kind in CLASS_BY_NAME.items()}, iter(zones)
 
 
 @pytest.fixture(name="make_site")
 def fixture_make_site(farm, start):
     servers, zones = farm
-    return lambda names=MIXED, is_synced=True: Site(
+    return lambda names=MIXED, is_synced=True: SharedZone(
         start, {name: servers[name] for name in names}, next(zones), is_synced)
 
 

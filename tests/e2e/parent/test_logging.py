@@ -14,10 +14,11 @@ import fake
 import mux
 import wire
 from client import TIMEOUT_S
-from daemon_util import assert_responds, update, wait_for
+from daemon_util import assert_responds, wait_for
 from expect import SIGNED, check
 from fake import FakeTarget
 from mux import Mux
+from target_util import update
 from wire import golden, sign
 
 
@@ -39,7 +40,7 @@ def test_log_lines_of_an_update_share_its_id(start, targets):
     one, = targets("one", default=fake.rcode(wire.REFUSED))
     daemon = start([one], workers=1)
     with daemon.udp_client() as client:
-        client.exchange(update())
+        client.exchange(update("h1"))
     line = daemon.wait_log(r"update id=(\S+) client=")
     error = daemon.wait_log(r"target one .*RCODE REFUSED.*"
                             r"\(update id=(\S+) zone=")
@@ -100,13 +101,13 @@ def test_secrets_are_not_in_the_log(stack):
     """Uses the debug level, with valid and invalid messages."""
     one = stack.enter_context(FakeTarget("one"))
     daemon = stack.enter_context(Mux([one], options=("-vv",)))
-    good = update()
+    good = update("h1")
     with daemon.udp_client() as client:
         check(client.exchange(good), good, SIGNED())
         client.exchange_now(sign(golden(), mac=lambda m: bytes(32)))
         client.exchange_now(sign(golden(), time=1700000000))
         one.reset(fake.custom_reply(mac=lambda m: bytes(32)))
-        client.send(update())
+        client.send(update("h1"))
         daemon.wait_log("response ignored .MAC verification failed")
     daemon.stop()
     text = "\n".join(daemon.log.lines)

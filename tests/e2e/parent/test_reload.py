@@ -16,12 +16,13 @@ import mux
 import needs
 import wire
 from client import TIMEOUT_S, Closed, Tcp, Udp
-from daemon_util import assert_responds, descriptors, update, wait_for
+from daemon_util import assert_responds, descriptors, wait_for
 from expect import SIGNED, check
 from fake import Gate
 from mux import NO_DEADLINE, is_running
 from namespace import free_port
 from servers import find_program
+from target_util import update
 from wire import Key, address, golden, sign
 
 pytestmark = pytest.mark.asan
@@ -117,7 +118,7 @@ def test_keys_are_replaced(start, targets):
     with daemon.udp_client() as client:
         by_other = sign(golden(), key=OTHER_KEY)
         check(client.exchange(by_other), by_other, SIGNED(), key=OTHER_KEY)
-        assert wire.parse(client.exchange(update())).rcode == wire.NOTAUTH
+        assert wire.parse(client.exchange(update("h1"))).rcode == wire.NOTAUTH
 
 
 def test_changed_secret_is_not_logged(start, targets):
@@ -178,7 +179,7 @@ def test_listeners_change(start, targets):
 
 def is_refused(server):
     with Udp(server) as client:
-        client.send(update())
+        client.send(update("h1"))
         try:
             return client.receive(0.1) and False
         except ConnectionRefusedError:
@@ -377,7 +378,7 @@ def test_shutdown_stops_every_generation(start, targets):
     one, = targets("one", default=fake.drop)
     daemon = start([one])
     with daemon.udp_client() as client:
-        client.send(update())
+        client.send(update("h1"))
         one.wait()
     daemon.process.send_signal(signal.SIGHUP)
     workers = wait_for(lambda: len(daemon.workers()) == 2

@@ -8,10 +8,11 @@ import pytest
 
 import fake
 from client import TIMEOUT_S
-from daemon_util import assert_responds, update, wait_for
+from daemon_util import assert_responds, wait_for
 from expect import SIGNED, check
 from fake import Gate, after, ok
 from mux import ENDLESS_MS, NO_DEADLINE
+from target_util import update
 from wire import parse
 
 DRAIN_S = 5  # time limit for a worker to complete in-flight updates
@@ -43,7 +44,7 @@ def test_shutdown_time_is_bounded(start, targets):
     one, = targets("one", default=fake.drop)
     daemon = start([one.config(timeout_ms=ENDLESS_MS)])
     with daemon.udp_client() as client:
-        client.send(update())
+        client.send(update("h1"))
         one.wait()
         started = time.monotonic()
         daemon.stop()

@@ -9,10 +9,11 @@ import pytest
 import mux
 import namespace
 from client import TIMEOUT_S, Tcp
-from daemon_util import assert_responds, suspended, update, wait_for
+from daemon_util import assert_responds, suspended, wait_for
 from expect import SIGNED, check
 from fake import Gate, healthy
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS, is_running, run
+from target_util import update
 from wire import (ANY, NOERROR, SERVFAIL, YXDOMAIN, ZONE, address, golden, rr,
                   sign)
 
@@ -130,7 +131,7 @@ def test_datagrams_wait_for_the_next_worker(start, targets):
     daemon = start(targets("one"), **NO_DEADLINE)
     worker, = daemon.workers()
     os.kill(worker, signal.SIGSTOP)
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         client.send(request)
         os.kill(worker, signal.SIGKILL)
@@ -222,7 +223,7 @@ def test_client_is_served_after_repeated_crashes(start, targets, shim):
             daemon.wait_log("was killed by signal 6", start=mark)
             delay = daemon.wait_log(r"restarting in (\d+) ms", start=mark)
             assert int(delay[1]) >= 100
-            request = update()
+            request = update("h1")
             check(client.exchange(request), request, SIGNED())
     assert not daemon.log.find("unresponsive")
 

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Many queries and transfers from real servers, with the default limits."""
 from client import Tcp, Udp
-from forwarding_rig import frozen, query, rcode
+from forwarding_rig import frozen, query, rcode_of
 from servers import HOST, Knot, PowerDNS
 
 
@@ -22,7 +22,7 @@ def test_queries_wait_for_busy_targets(site_of):
                 for _ in range(4):
                     client.send(query().to_wire())
                     assert client.receive(0.5) is None
-            assert {rcode(client.receive()) for _ in range(4)} == {"NOERROR"}
+            assert {rcode_of(client.receive()) for _ in range(4)} == {"NOERROR"}
     site.assert_like_control()
 
 
@@ -34,5 +34,5 @@ def test_ten_concurrent_transfers_succeed(site_of):
         for client in clients:
             client.send(query(kind="AXFR").to_wire())
         for client in clients:
-            assert rcode(client.receive()) == "NOERROR"
+            assert rcode_of(client.receive()) == "NOERROR"
             client.close()

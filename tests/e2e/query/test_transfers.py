@@ -13,7 +13,7 @@ from authority import Primary, host, zone
 from client import TIMEOUT_S, Closed
 from daemon_util import wait_for_counters
 from expect import BARE, SIGNED, check
-from oracle import transfer
+from oracle import transferred_names
 from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA, ZONE,
                   message, question, rr, sign)
 
@@ -41,9 +41,9 @@ def test_whole_zone_is_transferred(start, stack, rtype, serial):
     """The zone arrives in one message or in many. IXFR falls back to AXFR."""
     whole = stack.enter_context(Primary(host(1), host(2)))
     parts = stack.enter_context(one_by_one(*BIG, host(1)))
-    assert transfer(start([whole]), rtype, serial) == {
+    assert transferred_names(start([whole]), rtype, serial) == {
         "@", "h1", "h2"}
-    names = transfer(start([parts]), rtype, serial)
+    names = transferred_names(start([parts]), rtype, serial)
     assert names == {"@", "h1", *(f"t{i}" for i in range(len(BIG)))}
 
 
@@ -100,7 +100,7 @@ def test_transfer_fails_over_to_the_next_target(start, stack, behave):
     one = stack.enter_context(Primary(behave=behave))
     two = stack.enter_context(Primary(host(1)))
     daemon = start([one.config(name="one"), two.config(name="two")])
-    assert transfer(daemon) == {"@", "h1"}
+    assert transferred_names(daemon) == {"@", "h1"}
     assert one.transfers == 1
     daemon.wait_log("transfer failed from target one to client")
 
@@ -145,7 +145,7 @@ def test_interrupted_transfer_is_aborted(start, stack):
     two = stack.enter_context(Primary())
     daemon = start([one.config(name="one"), two.config(name="two")])
     with pytest.raises((EOFError, dns.exception.DNSException)):
-        transfer(daemon)
+        transferred_names(daemon)
     assert two.transfers == 0
 
 
@@ -166,7 +166,8 @@ def test_client_disconnect_cancels_failover(start, stack):
     client.reset()
     disconnected.set()
     daemon.wait_log("cannot send to the client")
-    assert transfer(daemon) == {"@", *(f"t{i}" for i in range(len(BIG)))}
+    assert transferred_names(daemon) == {
+        "@", *(f"t{i}" for i in range(len(BIG)))}
     assert sum(p.transfers for p in primaries) == 2
 
 
@@ -217,7 +218,7 @@ def test_one_target_cannot_exhaust_slots(start, stack):
             client.send(sign(message(zone=[question("bad.test", AXFR)],
                                      flags=0)))
     wait_for_counters(daemon, lambda c: c["transfers"] > 0)
-    assert transfer(daemon) == {"@", "h1"}
+    assert transferred_names(daemon) == {"@", "h1"}
     # A message must be complete within 1.2 s, even if bytes keep arriving.
     daemon.wait_log("bad.test.: transfer failed .* read timeout")
 

@@ -12,10 +12,11 @@ from prometheus_client.parser import text_string_to_metric_families
 
 import cases
 import wire
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import Gate, by_owner, drop, ok, rcode
 from mux import ENDLESS_MS, NO_DEADLINE, Mux
+from target_util import update
 from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
                   address, golden, opt, rr, sign)
 
@@ -191,7 +192,7 @@ def test_tcp_connections_are_counted(start, targets, stats):
     with daemon.tcp_client() as client:
         with daemon.tcp_client() as another:
             assert another.is_closed()
-        request = update()
+        request = update("h1")
         check(client.exchange(request), request, SIGNED())
         client.raw(b"\0\4abcd")
         assert client.is_closed()
@@ -274,7 +275,7 @@ def test_replays_are_counted(start, targets, stats):
     gate = Gate()
     one.reset(gate)
     daemon = start([one], **stats.settings)
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client, daemon.udp_client() as attacker:
         client.send(request)
         gate.wait()
@@ -363,7 +364,7 @@ def test_target_clock_skew_is_reported(start, targets, stats):
         target.default = target.own_default = (
             lambda r, offset=offset: r.reply(time=int(time.time()) + offset))
     daemon = start(pair, **stats.settings)
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     for label, offset in offsets.items():
@@ -444,7 +445,7 @@ def test_idle_daemon_logs_only_its_health_checks(start, targets):
 @pytest.mark.large_package
 def test_promtool_accepts_the_metrics(start, targets, stats):
     daemon = start(targets("one", "two"), **stats.settings)
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     stats.stop(daemon)
@@ -481,7 +482,7 @@ def test_write_error_is_logged_once(start, targets, tmp_path):
     stats = Stats(tmp_path / "later")
     daemon = start(targets("one"), **stats.settings)
     daemon.wait_log("warning: stats_file .*No such file or directory")
-    request = update()
+    request = update("h1")
     with daemon.udp_client() as client:
         check(client.exchange(request), request, SIGNED())
     stats.path.parent.mkdir()

@@ -138,7 +138,7 @@ def test_edits_on_other_targets_are_undone_logged_and_audited(rig):
         rf"edit by hand: (\w+)\.{FORWARD} A differs on {other.name}; "
         f"copying from {source.name}", "\n".join(daemon.log.lines))
     assert sorted(logged) == ["mail", "printer", "printer", "stray"]
-    audited = audit_lines.parse(daemon.log.lines)
+    audited = audit_lines.entries(daemon.log.lines)
     assert sorted((r["op"], r["data"]) for r in audited) == [
         ("add", "192.0.2.25"), ("add", "192.0.2.9"), ("add", "192.0.2.9"),
         ("delete", "192.0.2.1"), ("delete", "192.0.2.2")]

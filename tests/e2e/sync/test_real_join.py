@@ -16,7 +16,7 @@ from client import TIMEOUT_S
 from daemon_util import memory_kb
 from mux import muxctl
 from servers import FORWARD, send_update
-from sync_cases import INTERNAL, boot
+from sync_cases import INTERNAL, cold_start
 from sync_rig import (CLIENT_KEY, DAY_S, KINDS, QUICK_START, STATIC, Daemon,
                       claim, data, eventually, leases, lookup, marker, release,
                       renew, stamp, values)
@@ -269,7 +269,7 @@ def test_zone_that_was_never_synced_needs_all_servers(rig, fault):
 
 def test_zone_that_was_never_synced_needs_all_enabled_servers(rig):
     up, down = rig.add("pdns"), rig.add("bind")
-    daemon = boot(rig, {down: "refused"})
+    daemon = cold_start(rig, {down: "refused"})
     daemon.wait_reason(up, "needs all name servers")
     assert daemon.send(*claim("laptop", "one")) == "SERVFAIL"
     daemon.ctl("disable", down.name)
@@ -357,7 +357,7 @@ def test_server_that_joins_while_the_only_holder_is_down_keeps_its_records(
         assert daemon.send(*claim("h2", "guest")) == "NOERROR"
         daemon.stop()
     production = rig.add("pdns", PRODUCTION)
-    daemon = boot(rig, {holder: "refused"})
+    daemon = cold_start(rig, {holder: "refused"})
     daemon.wait_reason(production, "ddns-muxctl sync")
     daemon.run_pass()
     daemon.run_pass()
@@ -390,7 +390,7 @@ def test_server_that_is_removed_and_added_again_keeps_its_records(rig):
     daemon.wait()
     daemon.stop()
     rig.servers.append(production)
-    daemon = boot(rig, {})
+    daemon = cold_start(rig, {})
     daemon.ctl("wait", status=1)
     resolve_as_advised(rig, daemon, rehearsal, production)
 
@@ -400,14 +400,14 @@ def test_conflict_of_the_first_sync_survives_a_removal(rig, has_source):
     """No server has joined: both were targets when sync was turned on."""
     rig.control = rig.launch("bind", "control", PRODUCTION)
     source, production = rig.add("pdns", ""), rig.add("bind", PRODUCTION)
-    daemon = boot(rig, {}) if has_source else rig.daemon(**QUICK_START)
+    daemon = cold_start(rig, {}) if has_source else rig.daemon(**QUICK_START)
     daemon.wait_state(production, "conflict")
     rig.servers.remove(production)
     daemon.reload(sync_edits_from=source.name)
     daemon.wait()
     daemon.stop()
     rig.servers.append(production)
-    daemon = boot(rig, {})
+    daemon = cold_start(rig, {})
     daemon.ctl("wait", status=1)
     resolve_as_advised(rig, daemon, source, production)
 

@@ -4,7 +4,7 @@
 import pytest
 
 from servers import FORWARD
-from sync_rig import (KINDS, QUICK_START, STATIC, claim, data, dhcid,
+from sync_rig import (KINDS, QUICK_START, STATIC, claim, data, dhcid_text,
                       eventually, leases, release, stamps)
 
 PLOTTER = f"plotter.{FORWARD} 3600 A 192.0.2.8"
@@ -60,7 +60,8 @@ def test_lease_with_the_pinned_address_does_not_end_the_pin(rig):
     new = join(rig, daemon, "bind")
     with daemon.without(new):
         assert daemon.send("nxdomain plotter", "add " + PLOTTER,
-                           "add plotter 3600 " + dhcid("guest")) == "NOERROR"
+                           "add plotter 3600 " + dhcid_text("guest")
+                           ) == "NOERROR"
     daemon.wait_reason(new, "is different on")
     assert_kept(daemon, new)
     daemon.send(*release("plotter", "guest"))

@@ -4,13 +4,13 @@
 import pytest
 
 from servers import FORWARD
-from sync_cases import BEFORE, CHANGES, SIGNED
+from sync_cases import BEFORE, CHANGES, SIGNED_KINDS
 from sync_rig import CHILD, KINDS, claim, data, eventually
 
 
 @pytest.mark.core
 @pytest.mark.parametrize("holder, stale", [
-    ("bind", KINDS), ("signed-bind", SIGNED), ("bind", ("inline-bind",))],
+    ("bind", KINDS), ("signed-bind", SIGNED_KINDS), ("bind", ("inline-bind",))],
     ids=["unsigned", "signed", "inline-signed"])
 def test_every_kind_of_missed_change_is_repaired(rig, holder, stale):
     daemon, holder, *stale = rig.start(holder, *stale, records=BEFORE)

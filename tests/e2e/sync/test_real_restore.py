@@ -11,8 +11,9 @@ import pytest
 
 import replication
 from servers import FORWARD
-from sync_cases import (SIGNED, boot, pass_days_until_stamps_are_purged,
-                        start_with_clock, wait_until_updates_fail)
+from sync_cases import (SIGNED_KINDS, cold_start,
+                        pass_days_until_stamps_are_purged, start_with_clock,
+                        wait_until_updates_fail)
 from sync_rig import (DAY_S, KEY, KINDS, QUICK_START, STATIC, claim, data,
                       eventually, leases, marker, release, renew, serial)
 
@@ -25,7 +26,7 @@ OLD_BACKUP = marker(8 * DAY_S, 9 * DAY_S)  # older than any stamp
 
 @pytest.mark.core
 @pytest.mark.parametrize("source, wiped", [
-    ("pdns", KINDS), ("signed-knot", SIGNED)], ids=["unsigned", "signed"])
+    ("pdns", KINDS), ("signed-knot", SIGNED_KINDS)], ids=["unsigned", "signed"])
 def test_wiped_targets_are_filled(rig, source, wiped):
     """The only server with data outweighs three that agree."""
     daemon, _, *wiped = rig.start(source, *wiped)
@@ -58,7 +59,7 @@ def test_reinstalled_host_takes_no_update_alone(rig, fault):
     daemon, other, local = rig.quick_start("pdns", "pdns")
     daemon.stop()
     local.wipe()
-    daemon = boot(rig, {other: fault})
+    daemon = cold_start(rig, {other: fault})
     assert daemon.send(*claim("www", "guest")) == "SERVFAIL"
     daemon.links[other].is_cut = False
     rig.verify(daemon)
@@ -230,7 +231,7 @@ def test_snapshot_with_memory_is_repaired(rig, is_reloaded):
         daemon.reload()
         daemon.wait_state(source, "in sync")
     with rolled_back(daemon, source):
-        later = boot(rig, {})
+        later = cold_start(rig, {})
         later.wait()
         rig.edit(source, "add printer 600 A 192.0.2.9", "delete mail",
                  "add www 3600 A 192.0.2.82")

@@ -10,7 +10,7 @@ import pytest
 import needs
 from servers import FORWARD, REVERSE4
 from sync_cases import wait_repaired
-from sync_rig import CHILD, KINDS, POLL_S, claim, eventually, serial
+from sync_rig import CHILD, KINDS, SERIAL_POLL_S, claim, eventually, serial
 
 ZONES = [FORWARD, CHILD, REVERSE4]
 SLOW_TRANSFER_S = 3  # a transfer is overdue after one second
@@ -56,7 +56,7 @@ def test_no_pass_runs_while_serials_are_unchanged(rig):
         link = daemon.links[server]
         return link.transfers, link.updates, serial(server)
     with rig.unchanged(load):
-        time.sleep(2 * POLL_S + 1)  # there is no event to wait for
+        time.sleep(2 * SERIAL_POLL_S + 1)  # there is no event to wait for
     daemon.ctl("status")
 
 

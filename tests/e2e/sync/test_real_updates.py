@@ -7,8 +7,8 @@ import pytest
 
 from client import TIMEOUT_S
 from servers import FORWARD, DnsServer, KeaD2, make_update, name_change
-from sync_cases import INTERNAL, NO_CHANGE, SIGNED, boot
-from sync_rig import (CHILD, CLIENT_KEY, KINDS, STATIC, claim, dhcid,
+from sync_cases import INTERNAL, NO_CHANGE, SIGNED_KINDS, cold_start
+from sync_rig import (CHILD, CLIENT_KEY, KINDS, STATIC, claim, dhcid_text,
                       eventually, release, renew, serial, stamp)
 
 KEA_TIMEOUT_MS = 4000  # as exported
@@ -18,7 +18,7 @@ KEA_TIMEOUT_MS = 4000  # as exported
 
 
 @pytest.mark.core
-@pytest.mark.parametrize("kinds", [SIGNED, ("inline-bind",) * 2],
+@pytest.mark.parametrize("kinds", [SIGNED_KINDS, ("inline-bind",) * 2],
                          ids=["signed", "inline-signed"])
 def test_rapid_updates_of_one_name_get_the_right_rcodes(rig, kinds):
     """Each update reads its predecessor's stamp, despite caches and signers."""
@@ -117,7 +117,7 @@ def test_clients_that_ask_before_the_only_server_starts_are_registered(
     """The other server is switched off, which takes timeout_ms to notice."""
     daemon, local, other = rig.quick_start("pdns", "pdns")
     daemon.stop()
-    daemon = boot(rig, {local: "refused", other: "silent"})
+    daemon = cold_start(rig, {local: "refused", other: "silent"})
     kea = rig.stack.enter_context(
         KeaD2(tmp_path, CLIENT_KEY, daemon.udp[1], KEA_TIMEOUT_MS))
     for n in range(6):
@@ -144,7 +144,7 @@ def test_300_names_with_two_records_fit_one_update(rig):
             before = [link.updates for link in links]
             daemon.update(*(line for name in names for line in (
                 f"add {name} 60 A 192.0.2.{iteration}",
-                f"add {name} 60 {dhcid(name)}")))
+                f"add {name} 60 {dhcid_text(name)}")))
             assert [link.updates - 1 for link in links] == before
     rig.verify(daemon)
 

@@ -9,15 +9,15 @@ import pytest
 
 import fake
 import kea_updates
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, check
 from mux import ENDLESS_MS, LONG_DEADLINE
-from scripted_sync import (SYNCED, apply, assert_repaired, name, refuse_updates,
+from scripted_sync import (SYNCED, apply, assert_repaired, fqdn, refuse_updates,
                            send_changes, zone_server)
 from sync_rig import stamp_owner
-from target_util import DOWN, UP, count
+from target_util import DOWN, UP, count, update
 from wire import (A, ANY, IN, NOERROR, NONE, REFUSED, SERVFAIL, TXT, YXDOMAIN,
-                  address, message, rr, sign)
+                  ZONE, address, message, rr, sign)
 
 
 @pytest.fixture(name="third")
@@ -30,7 +30,7 @@ def fixture_third(stack):
 @pytest.mark.bsd_sandbox
 def test_missed_updates_are_repaired(synced, pair, transport):
     daemon = synced([dict(s.config(), transport=transport) for s in pair])
-    apply(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(fqdn("kept")), address(fqdn("gone")))
     pair[1].stop()
     send_changes(daemon)
     pair[1].start()
@@ -55,7 +55,7 @@ def test_wiped_target_is_filled(synced, pair):
 def test_restored_target_is_repaired(synced, pair):
     """A deleted name does not return, and its removal is logged."""
     daemon = synced(pair)
-    apply(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(fqdn("kept")), address(fqdn("gone")))
     backup = dict(pair[1].zones)
     send_changes(daemon)
     pair[1].stop()
@@ -86,7 +86,7 @@ def test_update_fails_while_only_stale_targets_are_up(synced, pair, repair):
     instead of being applied to stale data."""
     first, second = pair
     daemon = synced(pair, unconfirmed="servfail")
-    apply(daemon, address(name("both")))
+    apply(daemon, address(fqdn("both")))
     second.stop()
     apply(daemon, address(HOST, 7))
     daemon.wait_log(DOWN.format(second.label))
@@ -110,7 +110,7 @@ def assert_failure(daemon, label, reason):
     request = update(label)
     with daemon.tcp_client() as client:
         check(client.exchange(request), request, SIGNED(SERVFAIL))
-    daemon.wait_log(f"{name(label)}.*{reason}")
+    daemon.wait_log(f"{fqdn(label)}.*{reason}")
 
 
 def test_zone_that_is_not_loaded_is_given_as_the_cause(synced, pair):
@@ -125,7 +125,7 @@ def test_outdated_copy_is_given_as_the_cause(synced, pair):
     of another is damaged."""
     daemon = synced(pair)
     pair[1].stop()
-    apply(daemon, address(name("missed")))
+    apply(daemon, address(fqdn("missed")))
     pair[0].default = fake.rcode(SERVFAIL)
     daemon.ctl("reload")  # which discards the hint
     daemon.wait_log(DOWN.format("mem-2"))
@@ -134,7 +134,7 @@ def test_outdated_copy_is_given_as_the_cause(synced, pair):
     assert_failure(daemon, "missed", "latest change of this name")
     pair[0].stop()
     daemon.wait_log(DOWN.format("mem-1"))
-    owner = name(stamp_owner(name("new") + "."))
+    owner = fqdn(stamp_owner(fqdn("new") + "."))
     pair[1].edit(f"{owner}. 1 CNAME damaged.invalid.")
     assert_failure(daemon, "new", "latest change of this name")
 
@@ -147,7 +147,7 @@ def test_outage_is_logged_at_its_start_and_end(synced, pair):
     send_changes(daemon)
     pair[1].start()
     daemon.wait_log(UP.format("mem-2"), start=down)
-    daemon.wait_log(f"zone {kea_updates.FORWARD}.: target mem-2: in sync",
+    daemon.wait_log(f"zone {ZONE}.: target mem-2: in sync",
                     start=down)
     daemon.wait_log(r"target mem-2: \d+ missed updates delivered", start=down)
     assert_repaired(pair)
@@ -157,7 +157,7 @@ def test_outage_is_logged_at_its_start_and_end(synced, pair):
 
 def test_updates_missed_while_disabled_are_repaired(synced, pair):
     daemon = synced(pair)
-    apply(daemon, address(name("kept")), address(name("gone")))
+    apply(daemon, address(fqdn("kept")), address(fqdn("gone")))
     daemon.ctl("disable", pair[1].label)
     send_changes(daemon)
     assert "new0" not in "\n".join(pair[1].content())
@@ -175,7 +175,7 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
     hosts = 150
     daemon.ctl("disable", pair[1].label)
     for i in range(hosts):
-        for zone in kea_updates.FORWARD, kea_updates.REVERSE:
+        for zone in ZONE, kea_updates.REVERSE:
             apply(daemon, rr(f"{i}.{zone}", A, ANY, 0), address(f"{i}.{zone}"),
                   zone=zone)
     daemon.ctl("reload")  # which discards the hints
@@ -198,7 +198,7 @@ def test_interleaved_zones_are_repaired_in_batches(synced, pair):
 def test_updates_missed_before_a_crash_are_repaired(synced, pair):
     """The daemon crashes; repair needs no local state."""
     first = synced(pair)
-    apply(first, address(name("kept")), address(name("gone")))
+    apply(first, address(fqdn("kept")), address(fqdn("gone")))
     pair[1].stop()
     send_changes(first)
     first.kill()
@@ -227,7 +227,7 @@ def has_address(r, last):
     return bytes([192, 0, 2, last]) in r.data
 
 
-HOST = name("late")
+HOST = fqdn("late")
 UNUSED = rr(HOST, ANY, NONE, 0)
 NO_A, TOKEN = rr(HOST, A, ANY, 0), rr(HOST, TXT, IN, 60, b"\5token")
 
@@ -358,7 +358,7 @@ def test_only_one_of_two_clients_gets_a_name(start, pair, settings):
     daemon = start(pair, **settings)
     with daemon.udp_client() as client:
         for i in range(20):
-            owner = name(f"wanted{i}")
+            owner = fqdn(f"wanted{i}")
             requests = [sign(message(
                 prereqs=[rr(owner, ANY, NONE, 0)],
                 updates=[address(owner, last)])) for last in (1, 2)]

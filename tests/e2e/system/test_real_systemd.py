@@ -11,8 +11,9 @@ import needs
 import systemd_host
 import wire
 from client import Tcp, Udp
-from daemon_util import assert_responds, update, wait_for
+from daemon_util import assert_responds, wait_for
 from namespace import free_port, sh
+from target_util import update
 
 pytestmark = [pytest.mark.slow, needs.namespaces]
 
@@ -108,7 +109,7 @@ def test_outage_is_a_warning_in_the_journal(host, targets):
                    **listen("127.0.0.1"))
     host.systemctl("start")
     with Udp(("127.0.0.1", 53)) as client:
-        client.send(update())
+        client.send(update("h1"))
     host.wait_journal("warning", "target one")
     host.wait_journal("notice", "ready")
     lines = host.run("journalctl", "-q", "-t", "ddns-mux").splitlines()

@@ -18,10 +18,11 @@ import namespace
 import needs
 import wire
 from client import TIMEOUT_S
-from daemon_util import assert_responds, proc_status, update, wait_for
+from daemon_util import assert_responds, proc_status, wait_for
 from expect import SIGNED, check
 from fake import Gate
 from mux import NO_DEADLINE, Mux, is_running
+from target_util import update
 
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 FEATURES = mux.run("-V").stdout if mux.is_built() else ""
@@ -118,7 +119,7 @@ def test_killed_parent_lets_workers_finish(start, targets):
     daemon = start([one])
     workers = daemon.workers()
     with daemon.udp_client() as client:
-        request = update()
+        request = update("h1")
         client.send(request)
         gate.wait(1)
         daemon.process.kill()

@@ -11,18 +11,19 @@ import kea_updates
 import needs
 import wire
 from bad_responses import bad_mac
-from daemon_util import update, wait_for
+from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import FakeTarget, custom_reply, drop, healthy, ok, rcode, unsigned
 from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
-from scripted_sync import name
-from target_util import AVAILABLE, DOWN, UP, always, count, full_backlog, send
+from scripted_sync import fqdn
+from target_util import (AVAILABLE, DOWN, UP, always, count, full_backlog,
+                         send_logged, update)
 from wire import NOTAUTH, REFUSED, SERVFAIL, address, message, sign
 
 
 def wait_forwarded(daemon, client, label):
     """Sends updates until the target applies one."""
-    wait_for(lambda: f"{label}=NOERROR" in send(daemon, client),
+    wait_for(lambda: f"{label}=NOERROR" in send_logged(daemon, client),
              f"{label} gets no updates")
 
 
@@ -76,11 +77,11 @@ def test_down_target_is_logged_once_and_skipped(start, targets, case, need):
     daemon.ctl("wait")  # so that the update, not the first poll, fails first
     always(two, behaviour)
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)
         daemon.wait_log(DOWN.format("two"))
         two.reset(behaviour)
         for kind in kea_updates.SHAPES:
-            assert "two=not-sent" in send(daemon, client, kind)
+            assert "two=not-sent" in send_logged(daemon, client, kind)
     assert two.received == []
     assert count(daemon, DOWN, "two") == 1
     assert count(daemon, DOWN, "one") == count(daemon, DOWN, "three") == 0
@@ -94,9 +95,9 @@ def test_refused_connection_marks_the_target_down(start, targets, stack,
     daemon = start([one, two.config(transport=transport, timeout_ms=SHORT_MS)],
                    **AVAILABLE)
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)
         assert "unreachable" in daemon.wait_log(DOWN.format("two"))[1]
-        assert "two=not-sent" in send(daemon, client)
+        assert "two=not-sent" in send_logged(daemon, client)
 
 
 def test_connect_timeout_marks_the_target_down(start, targets, stack):
@@ -104,9 +105,9 @@ def test_connect_timeout_marks_the_target_down(start, targets, stack):
     two = full_backlog(stack, "two")
     daemon = start([one, two.config(timeout_ms=SHORT_MS)], **AVAILABLE)
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)
         daemon.wait_log(DOWN.format("two"))
-        assert "two=not-sent" in send(daemon, client)
+        assert "two=not-sent" in send_logged(daemon, client)
 
 
 def test_down_target_is_probed(start, targets):
@@ -114,9 +115,9 @@ def test_down_target_is_probed(start, targets):
     one, two = targets("one", "two")
     daemon = start([one, two], **AVAILABLE)
     with daemon.udp_client() as client:
-        send(daemon, client, "reverse-remove")
+        send_logged(daemon, client, "reverse-remove")
         always(two, fake.disconnect)
-        send(daemon, client, "reverse-remove")
+        send_logged(daemon, client, "reverse-remove")
         daemon.wait_log(DOWN.format("two"))
         two.reset(fake.disconnect)
         two.wait_until(lambda: len(two.own) >= 8)
@@ -138,7 +139,7 @@ def test_flapping_target_is_retried(start, targets):
     two.reset(fake.after(0, lambda r: None))  # probes still succeed
     with daemon.udp_client() as client:
         for _ in range(3):
-            wait_for(lambda: "two=timeout" in send(daemon, client),
+            wait_for(lambda: "two=timeout" in send_logged(daemon, client),
                      "no retry")
 
 
@@ -151,13 +152,13 @@ def test_restarted_target_is_probed_before_use(start, targets, transport):
                    **AVAILABLE)
     with daemon.udp_client() as client:
         with two:
-            assert "two=NOERROR" in send(daemon, client)
-        send(daemon, client)
+            assert "two=NOERROR" in send_logged(daemon, client)
+        send_logged(daemon, client)
         daemon.wait_log(DOWN.format("two"))
         with FakeTarget("two", port=two.port) as again:
             daemon.wait_log(UP.format("two"))
             assert again.received == []
-            assert "two=NOERROR" in send(daemon, client)
+            assert "two=NOERROR" in send_logged(daemon, client)
 
 
 def test_slow_target_is_used_if_no_other_is_up(start, targets):
@@ -167,7 +168,7 @@ def test_slow_target_is_used_if_no_other_is_up(start, targets):
     daemon = start([slow, quick], **AVAILABLE)
     with daemon.udp_client() as client:
         with quick:
-            assert "slow=NOERROR" in send(daemon, client)
+            assert "slow=NOERROR" in send_logged(daemon, client)
         for request in update("lost"), update("lost"):
             check(client.exchange(request), request, SIGNED())
 
@@ -195,14 +196,14 @@ def test_rejecting_target_still_receives_updates(start, targets, case):
     with daemon.udp_client() as client:
         # From here on, health checks use the zone of this update.
         two.wait_until(lambda: two.own)
-        send(daemon, client)
+        send_logged(daemon, client)
         always(two, REFUSALS[case])
         for _ in range(3):
-            assert "not applied by every target" in send(daemon, client)
+            assert "not applied by every target" in send_logged(daemon, client)
         daemon.wait_log("warning: target two: refusing: ")
         assert len(two.received) == 3
         always(two, ok)
-        assert "two=NOERROR" in send(daemon, client)
+        assert "two=NOERROR" in send_logged(daemon, client)
     daemon.wait_log(UP.format("two"))
     assert count(daemon, DOWN, "two") == 0
 
@@ -217,7 +218,7 @@ def test_refusal_by_the_only_live_target_is_returned(start, targets, stack,
     daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
         for _ in range(3):
-            send(daemon, client, code=REFUSED)
+            send_logged(daemon, client, code=REFUSED)
 
 
 def test_unserved_zone_does_not_affect_other_zones(start, targets):
@@ -228,9 +229,9 @@ def test_unserved_zone_does_not_affect_other_zones(start, targets):
     daemon = start([one, two], **AVAILABLE)
     always(two, knot)
     with daemon.udp_client() as client:
-        assert "two=NOERROR" in send(daemon, client)
-        assert "two=NOTAUTH" in send(daemon, client, "reverse-replace")
-        assert "two=NOERROR" in send(daemon, client)
+        assert "two=NOERROR" in send_logged(daemon, client)
+        assert "two=NOTAUTH" in send_logged(daemon, client, "reverse-replace")
+        assert "two=NOERROR" in send_logged(daemon, client)
 
 
 def test_revoked_key_is_not_taken_for_a_removed_zone(start, targets):
@@ -243,9 +244,9 @@ def test_revoked_key_is_not_taken_for_a_removed_zone(start, targets):
     daemon = start([one], control_socket=True)
     daemon.ctl("wait")
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)
         always(one, knot)
-        send(daemon, client, code=NOTAUTH)
+        send_logged(daemon, client, code=NOTAUTH)
     daemon.wait_log("target one: refusing: .*unknown key")
 
 
@@ -255,7 +256,7 @@ def test_updates_of_a_name_keep_their_order(start, targets):
     daemon = start([one])
     with daemon.tcp_client() as client:
         for i in range(100):
-            client.send(sign(message(updates=[address(name("one"), i)])))
+            client.send(sign(message(updates=[address(fqdn("one"), i)])))
             time.sleep(0.0005)  # interleaves requests and responses
         one.wait(100)
     order = [r.data[r.msg.updates[0].end - 1] for r in one.received]
@@ -273,7 +274,7 @@ def test_frozen_zone_does_not_delay_clients(start, targets):
         for _ in range(5):
             request = kea_updates.fresh("reverse-replace")
             check(client.exchange(request), request, SIGNED())
-            assert "two=NOERROR" in send(daemon, client)
+            assert "two=NOERROR" in send_logged(daemon, client)
     gate.open()
 
 
@@ -286,7 +287,7 @@ def test_frozen_zone_does_not_keep_the_target_down(start, targets):
     daemon = start([one, two.config(timeout_ms=SHORT_MS)], **AVAILABLE)
     always(two, knot)
     with daemon.udp_client() as client:
-        assert "two=timeout" in send(daemon, client, "reverse-replace")
+        assert "two=timeout" in send_logged(daemon, client, "reverse-replace")
         wait_forwarded(daemon, client, "two")
 
 
@@ -304,7 +305,7 @@ def test_updates_of_an_unserved_zone_cannot_exhaust_slots(start, targets):
         assert [dhcp.receive()[3] & 15 for _ in range(8)] == [NOTAUTH] * 8
         for _ in range(20):
             dhcp.send(kea_updates.fresh("reverse-replace"))
-            assert "one=NOERROR" in send(daemon, client)
+            assert "one=NOERROR" in send_logged(daemon, client)
     assert count(daemon, DOWN, "one") == 0
 
 
@@ -319,7 +320,7 @@ def test_one_key_cannot_exhaust_slots(start, targets):
             flooder.send(sign(message(
                 updates=[address(f"n{i}.slow.{wire.ZONE}")]), other))
         one.wait(4)
-        request = sign(message(updates=[address(name("quick"))]))
+        request = sign(message(updates=[address(fqdn("quick"))]))
         check(client.exchange(request), request, SIGNED())
     assert sum(b"\4slow" in r.data for r in one.received) == 4
     daemon.wait_log("warning: client .*too many in flight")
@@ -339,7 +340,7 @@ def test_poll_that_times_out_behind_updates_is_ignored(start, targets):
     one.reset(fake.after(1, ok))
     wait_for(lambda: polls, "no poll")
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)
     wait_for(lambda: len(polls) > 2, "no further polls")
     assert count(daemon, DOWN, "one") == 0
 
@@ -350,6 +351,6 @@ def test_servfail_is_not_a_definitive_result(start, targets):
     daemon = start([one, two], **AVAILABLE)
     two.set_script(rcode(SERVFAIL))
     with daemon.udp_client() as client:
-        assert "one=NOERROR" in send(daemon, client)
-        assert "two=NOERROR" in send(daemon, client)
+        assert "one=NOERROR" in send_logged(daemon, client)
+        assert "two=NOERROR" in send_logged(daemon, client)
     assert count(daemon, DOWN, "two") == 0

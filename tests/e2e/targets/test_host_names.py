@@ -9,7 +9,7 @@ import pytest
 import mux
 import needs
 from daemon_util import assert_responds, wait_for
-from names import NAME_SERVER, Names, status
+from names import RESOLVER, Names, target_status
 from namespace import free_port
 from servers import random_key
 
@@ -29,8 +29,8 @@ def wait_up(daemon):
 
 
 def wait_reason(daemon, text, index=0):
-    wait_for(lambda: text in status(daemon, index)["reason"], text)
-    assert status(daemon, index)["state"] == "down"
+    wait_for(lambda: text in target_status(daemon, index)["reason"], text)
+    assert target_status(daemon, index)["state"] == "down"
     daemon.wait_log(f"warning: target .*{text}")
 
 
@@ -40,12 +40,12 @@ def test_unknown_name_is_down_until_it_appears(stack, targets, names,
     a, = targets("a")
     daemon = stack.enter_context(names.mux([by_name(a, transport=transport)]))
     wait_reason(daemon, "cannot resolve ns: Name or service not known")
-    assert status(daemon)["address"] == f"ns:{a.port}"
+    assert target_status(daemon)["address"] == f"ns:{a.port}"
     daemon.ctl("reload")
     daemon.file.write_text("not to be read again")
     names.set(ns="127.0.0.1")
     wait_up(daemon)
-    assert status(daemon)["reason"] == ""
+    assert target_status(daemon)["reason"] == ""
     assert not daemon.log.find("worker .*(killed|exited)|reload failed")
 
 
@@ -75,7 +75,7 @@ def test_reload_moves_a_target_that_is_up(stack, targets, names):
     wait_up(daemon)
     names.set(ns="127.0.0.2")
     daemon.ctl("reload")
-    wait_for(lambda: status(daemon)["state"] == "down", "still up")
+    wait_for(lambda: target_status(daemon)["state"] == "down", "still up")
 
 
 def test_source_address_selects_the_family(stack, targets, names):
@@ -120,7 +120,7 @@ def test_address_is_kept_while_the_resolver_fails(stack, targets, tmp_path):
 def test_silent_resolver_delays_nothing_else(stack, targets, tmp_path):
     a, b = targets("a", "b")
     silent = stack.enter_context(socket.socket(type=socket.SOCK_DGRAM))
-    silent.bind((NAME_SERVER, 53))
+    silent.bind((RESOLVER, 53))
     names = Names(tmp_path, "files dns")
     names.set(known="127.0.0.1")
     daemon = stack.enter_context(names.mux(

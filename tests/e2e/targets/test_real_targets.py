@@ -9,10 +9,10 @@ import pytest
 import wire
 from client import Tcp
 from expect import SIGNED, check
-from server_group import ALGORITHMS
-from servers import FORWARD, HOST, KINDS, Updater, random_key
+from server_group import HMACS
+from servers import BASE_CLASSES, FORWARD, HOST, Updater, random_key
 
-CLIENT_KEYS = {a: random_key(f"client-{a}.", a) for a in ALGORITHMS}
+CLIENT_KEYS = {a: random_key(f"client-{a}.", a) for a in HMACS}
 CLIENT_KEY = CLIENT_KEYS["hmac-sha256"]
 
 UPDATERS = [Updater(*args) for args in itertools.product(
@@ -21,7 +21,7 @@ knsupdate_udp = Updater("knsupdate", "udp")
 POWERDNS_UDP_LIMIT = 1232
 each_updater = pytest.mark.parametrize(
     "updater", UPDATERS, ids=lambda u: f"{u.program}-{u.transport}")
-each_server = pytest.mark.parametrize("kind", KINDS)
+each_server = pytest.mark.parametrize("kind", BASE_CLASSES)
 
 
 @pytest.fixture
@@ -155,7 +155,7 @@ def test_signed_size_selects_the_transport(group, start, length, by_tcp):
 
 
 @each_server
-@pytest.mark.parametrize("algorithm", ALGORITHMS)
+@pytest.mark.parametrize("algorithm", HMACS)
 def test_each_algorithm_is_accepted(group, start, tmp_path, kind, algorithm):
     """Client and target use the same algorithm, over UDP and TCP."""
     server, client_key = group.servers[kind], CLIENT_KEYS[algorithm]

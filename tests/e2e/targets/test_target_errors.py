@@ -7,11 +7,10 @@ import pytest
 
 import fake
 import wire
-from daemon_util import update
 from expect import SIGNED, check
 from fake import Gate, both, custom_reply, ok
 from mux import ENDLESS_MS, SHORT_MS
-from target_util import FAILED, conditional_update
+from target_util import FAILED, conditional_update, update
 from wire import FORMERR, NOERROR, NOTAUTH
 
 
@@ -87,7 +86,7 @@ def test_badtime_is_logged_with_both_clocks(start, targets):
     daemon = start([one], unconfirmed="servfail")
     with daemon.udp_client() as client:
         for _ in range(20):
-            request = update()
+            request = update("h1")
             check(client.exchange(request), request, FAILED)
     assert len(one.received) == 20
     theirs, ours = daemon.wait_log(

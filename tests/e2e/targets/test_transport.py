@@ -8,7 +8,7 @@ import wire
 from daemon_util import assert_responds, wait_for
 from expect import SIGNED, check
 from mux import ENDLESS_MS
-from target_util import full_backlog, send, update
+from target_util import full_backlog, send_logged, update
 from wire import NOERROR, address, message, sign
 
 UDP_SIZE = 1232
@@ -86,5 +86,5 @@ def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
         one.open_tcp()
         for _ in range(5):
             shim.mono_s += 31
-            send(daemon, client)
+            send_logged(daemon, client)
         assert one.received[-1].transport == "tcp"

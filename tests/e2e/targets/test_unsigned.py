@@ -10,7 +10,7 @@ from daemon_util import wait_for
 from expect import SIGNED, check
 from fake import NO_KEY, closed, custom_reply, disconnect, rcode
 from mux import SHORT_MS, muxctl
-from oracle import transfer
+from oracle import transferred_names
 from servers import FORWARD, HOST, Bind, Updater, random_key
 from target_util import conditional_update, update
 from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
@@ -113,4 +113,4 @@ def test_bind_works_without_a_key(start, stack, tmp_path):
     done = muxctl("-f", daemon.file, "compare", FORWARD)
     assert done.stdout + done.stderr == "", "output would trigger cron mail"
     signed.stop()
-    assert {"one", "two"} <= transfer(daemon, key=KEY, origin=FORWARD)
+    assert {"one", "two"} <= transferred_names(daemon, key=KEY, origin=FORWARD)

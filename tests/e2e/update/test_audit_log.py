@@ -22,7 +22,7 @@ def send(daemon, *updates, **more):
 
 def records_at_exit(daemon):
     daemon.stop()
-    return audit_lines.parse(daemon.log.lines)
+    return audit_lines.entries(daemon.log.lines)
 
 
 def many(count):

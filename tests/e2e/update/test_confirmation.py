@@ -11,10 +11,11 @@ import fake
 import kea_updates
 from expect import SIGNED, check
 from fake import FakeTarget, Gate, after, drop, ok, rcode
-from kea_updates import FAILED, aggregate
+from kea_updates import NO_RESULT, aggregate
 from mux import ENDLESS_MS, NO_RATE_LIMIT, SHORT_MS, Mux
 from wire import (FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
-                  REFUSED, SERVFAIL, YXDOMAIN, YXRRSET, address, message, sign)
+                  REFUSED, SERVFAIL, YXDOMAIN, YXRRSET, ZONE, address, message,
+                  sign)
 
 pytestmark = [pytest.mark.tsan, pytest.mark.protocol]
 STRATEGIES = ["all", "available", "any", 2]
@@ -76,7 +77,7 @@ fail = fake.custom_reply(rcode=REFUSED, signed=False)
 
 
 def behaviour_of(outcome):
-    return fail if outcome == FAILED else rcode(outcome)
+    return fail if outcome == NO_RESULT else rcode(outcome)
 
 
 def expect(env, request, code):
@@ -116,7 +117,7 @@ def combinations(codes, sizes=(1, 2, 3)):
 
 @pytest.mark.parametrize("outcomes,strategy", [
     (outcomes, strategy)
-    for outcomes in combinations([NOERROR, REFUSED, FAILED])
+    for outcomes in combinations([NOERROR, REFUSED, NO_RESULT])
     for strategy in STRATEGIES
     if need(strategy, len(outcomes)) <= len(outcomes)], ids=case_id)
 def test_rcode_follows_the_confirmation_policy(envs, outcomes, strategy):
@@ -124,8 +125,9 @@ def test_rcode_follows_the_confirmation_policy(envs, outcomes, strategy):
 
 
 @pytest.mark.parametrize("outcomes", [
-    (FAILED,), (FAILED, FAILED), (NOERROR, FAILED), (FAILED, REFUSED),
-    (NOERROR, NOERROR, FAILED), (FAILED, FAILED, FAILED)], ids=case_id)
+    (NO_RESULT,), (NO_RESULT, NO_RESULT), (NOERROR, NO_RESULT),
+    (NO_RESULT, REFUSED), (NOERROR, NOERROR, NO_RESULT),
+    (NO_RESULT, NO_RESULT, NO_RESULT)], ids=case_id)
 def test_unconfirmed_update_gets_servfail(envs, outcomes):
     run(envs, "simple-add", outcomes, "all", "servfail")
 
@@ -142,7 +144,7 @@ def test_unanimous_rcode_is_returned(envs, code, strategy):
     (REFUSED, REFUSED, FORMERR), (NOERROR, REFUSED, FORMERR),
     (NOERROR, NOERROR, FORMERR), (SERVFAIL, SERVFAIL, NOERROR),
     (NOTAUTH, NOERROR, NOERROR), (NOTZONE, NOERROR, NOERROR),
-    (REFUSED, NOTAUTH, NOTZONE), (YXDOMAIN, NOERROR), (YXDOMAIN, FAILED)],
+    (REFUSED, NOTAUTH, NOTZONE), (YXDOMAIN, NOERROR), (YXDOMAIN, NO_RESULT)],
     ids=case_id)
 @pytest.mark.parametrize("strategy", STRATEGIES, ids=str)
 def test_error_rcodes_are_aggregated(envs, outcomes, strategy):
@@ -164,11 +166,11 @@ def test_prerequisite_rcodes_follow_precedence(envs, kind, outcomes):
 
 
 @pytest.mark.parametrize("outcomes,strategy", [
-    ((YXDOMAIN, FAILED), "all"), ((YXDOMAIN, FAILED), 2),
-    ((NOERROR, FAILED), "any"), ((YXDOMAIN, REFUSED), "all"),
-    ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, FAILED), 2),
-    ((YXDOMAIN, FAILED), "available"), ((YXDOMAIN, REFUSED), "available"),
-    ((YXDOMAIN, REFUSED, FAILED), "any")], ids=case_id)
+    ((YXDOMAIN, NO_RESULT), "all"), ((YXDOMAIN, NO_RESULT), 2),
+    ((NOERROR, NO_RESULT), "any"), ((YXDOMAIN, REFUSED), "all"),
+    ((YXDOMAIN, REFUSED), 2), ((NOERROR, YXDOMAIN, NO_RESULT), 2),
+    ((YXDOMAIN, NO_RESULT), "available"), ((YXDOMAIN, REFUSED), "available"),
+    ((YXDOMAIN, REFUSED, NO_RESULT), "any")], ids=case_id)
 def test_prerequisite_rcode_needs_confirmation(envs, outcomes, strategy):
     run(envs, "add", outcomes, strategy)
 
@@ -316,7 +318,7 @@ def test_slow_majority_does_not_wait_for_the_rest(envs):
 def test_zone_decides_which_targets_count(start, targets):
     """The strategy counts only the targets that serve the zone."""
     both, forward = targets("both", "forward")
-    daemon = start([both, forward.config(zones=[kea_updates.FORWARD])])
+    daemon = start([both, forward.config(zones=[ZONE])])
     with daemon.udp_client() as client:
         for kind in ("simple-add", "reverse-replace"):
             request = kea_updates.request(kind)

@@ -5,7 +5,8 @@ import pytest
 
 from client import Tcp, Udp
 from daemon_util import wait_for
-from forwarding_rig import KEYS, add, each_mode, query, rcode, send, target
+from forwarding_rig import (CLIENT_KEYS, add, each_mode, query, rcode_of, send,
+                            target)
 from servers import FORWARD, HOST, Bind, Knot, PowerDNS
 
 
@@ -23,7 +24,7 @@ def test_update_of_a_removed_zone_leaves_targets_up(site_of, kind):
     serve(FORWARD)
     for port in site.ports:
         with Tcp((HOST, port)) as client:
-            wait_for(lambda: rcode(client.exchange(
+            wait_for(lambda: rcode_of(client.exchange(
                 add("host", zone=old).to_wire())) == "NOTAUTH", "no NOTAUTH")
     site.daemon.ctl("wait")
     site.daemon.ctl("status")
@@ -42,11 +43,12 @@ def test_malformed_record_gets_formerr(site_of, kind, transport):
     """These servers do not sign that response."""
     site = site_of(kind)
     site.start(groups=[target(s, transport=transport) for s in site.targets],
-               keys=[key.config(types=["default", "CSYNC"]) for key in KEYS])
+               keys=[key.config(types=["default", "CSYNC"])
+                     for key in CLIENT_KEYS])
     for port in site.ports:
         with Udp((HOST, port)) as client:
             response = client.exchange(malformed_update().to_wire())
-            assert response and rcode(response) == "FORMERR"
+            assert response and rcode_of(response) == "FORMERR"
         assert send(port, add("host")) == "NOERROR"  # ends "failing"
     site.daemon.wait_log("returned FORMERR")
     site.assert_like_control()
@@ -77,7 +79,7 @@ def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
         for port in site.ports:
             assert send(port, add("host", f"h{i}")) == "NOERROR"
             with Tcp((HOST, port)) as client:
-                results.append(rcode(client.exchange(message.to_wire())))
+                results.append(rcode_of(client.exchange(message.to_wire())))
         assert results[0] == results[1], message
     site.assert_like_control()
 
@@ -91,6 +93,6 @@ def test_requests_for_unknown_zones_change_no_health(site_of, kind, transport):
         with Udp((HOST, port)) as client:
             for message, want in ((query("example.com."), "REFUSED"),
                                   (add("h", zone="example.com."), "NOTAUTH")):
-                assert rcode(client.exchange(message.to_wire(), 4)) == want
+                assert rcode_of(client.exchange(message.to_wire(), 4)) == want
         assert send(port, add("host"), "udp") == "NOERROR"
     site.assert_like_control()

@@ -17,11 +17,12 @@ import pytest
 import mux
 import needs
 from client import TIMEOUT_S, Tcp
-from forwarding_rig import (KEY, KEYS, add, each_mode, query, rcode, records,
-                            send, target)
+from forwarding_rig import (CLIENT_KEYS, add, each_mode, query, rcode_of,
+                            records, send, target)
 from mux import muxctl
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      key_text, random_key, unconfined, zone_file)
+from sync_rig import CLIENT_KEY
 from wire import Key
 
 
@@ -34,7 +35,7 @@ def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
     file = mux.write_secret(directory / "mux.conf", mux.settings_text({
         "listen_udp": f"{HOST}:{site.port}",
         "listen_tcp": f"{HOST}:{site.port}",
-        "require_confirmation": "all", "incoming_tsig": KEY.config(),
+        "require_confirmation": "all", "incoming_tsig": CLIENT_KEY.config(),
         "targets": [target(server) for server in site.targets]}))
     shutil.chown(file, "nobody")
     program = shutil.copy(mux.BINARY, directory)
@@ -60,7 +61,7 @@ def test_zones_of_a_target_may_name_a_parent_domain(site_of, kind):
     for port in site.ports:
         with Tcp((HOST, port)) as client:
             message = add("host", zone="org.").to_wire()
-            assert rcode(client.exchange(message)) == "NOTAUTH"
+            assert rcode_of(client.exchange(message)) == "NOTAUTH"
         assert send(port, add("host")) == "NOERROR"  # ends "failing"
     site.assert_like_control()
 
@@ -102,7 +103,7 @@ def test_keys_select_views_at_one_address(stack, start, tmp_path, sync):
     keys = [random_key("internal."), random_key("external.")]
     server = stack.enter_context(BindWithViews(tmp_path, keys, [FORWARD]))
     daemon = start([target(server, name=key.name, tsig=key.config())
-                    for key in keys], KEYS, control_socket=True,
+                    for key in keys], CLIENT_KEYS, control_socket=True,
                    sync_zones=[FORWARD] * sync)
     daemon.ctl("wait")
     assert send(daemon.tcp[1], add("both")) == "NOERROR"

@@ -8,7 +8,8 @@ import pytest
 
 import needs
 from client import TIMEOUT_S
-from forwarding_rig import KEYS, add, each_mode, hosts, query, send, target
+from forwarding_rig import (CLIENT_KEYS, add, each_mode, hosts, query, send,
+                            target)
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      random_key)
 
@@ -16,7 +17,7 @@ from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
 def test_all_fails_if_a_target_rejects_the_key(site_of, start):
     one, two = site_of(PowerDNS).targets
     daemon = start([target(one), target(two, tsig=random_key("two.").config())],
-                   KEYS)
+                   CLIENT_KEYS)
     for host in hosts(3):
         assert send(daemon.tcp[1], add(host)) == "SERVFAIL"
 

@@ -9,9 +9,10 @@ import pytest
 
 import needs
 from client import Tcp
-from forwarding_rig import (KEY, SLOW_MS, add, each_mode, frozen, hosts, query,
-                            rcode, records, send, target)
+from forwarding_rig import (SLOW_MS, add, each_mode, frozen, hosts, query,
+                            rcode_of, records, send, target)
 from servers import FORWARD, HOST, Bind, Knot, PowerDNS, find_program, key_text
+from sync_rig import CLIENT_KEY
 
 
 class LargePowerDNS(PowerDNS):
@@ -97,7 +98,7 @@ def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
         directory = tmp_path / str(port)
         directory.mkdir()
         (directory / "main.tf").write_text(
-            TOFU.format(host=HOST, port=port, **key_text(KEY)))
+            TOFU.format(host=HOST, port=port, **key_text(CLIENT_KEY)))
         for command in (
                 ["init", f"-plugin-dir={tofu.parent.parent / 'plugins'}"],
                 ["apply", "-auto-approve", f"-parallelism={parallelism}"]):
@@ -123,7 +124,7 @@ def test_burst_of_connections_is_served(site_of, what, connections, depth):
             with frozen(site.servers):
                 for client, message in zip(clients, messages):
                     client.send(message)
-            assert {rcode(c.receive()) for c in clients} == {"NOERROR"}
+            assert {rcode_of(c.receive()) for c in clients} == {"NOERROR"}
     site.assert_like_control()
 
 
@@ -132,5 +133,5 @@ def test_one_connection_serves_many_messages(site_of):
     messages = [add(host).to_wire() for host in hosts(1100)]
     for port in site.ports:
         with Tcp((HOST, port)) as client:
-            assert set(map(rcode, client.pipeline(messages))) == {"NOERROR"}
+            assert set(map(rcode_of, client.pipeline(messages))) == {"NOERROR"}
     site.assert_like_control()

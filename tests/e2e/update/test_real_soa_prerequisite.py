@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: ISC
 """Prerequisites on the SOA record, whose serial differs between servers."""
-from forwarding_rig import add, each_mode, exchange, hosts, query, send, target
+from forwarding_rig import (add, each_mode, hosts, query, response_to, send,
+                            target)
 from servers import FORWARD, Knot
 
 
 def add_if_soa_is_unchanged(port, host):
     message = add(host)
-    message.present(FORWARD, exchange(port, query()).answer[0][0])
+    message.present(FORWARD, response_to(port, query()).answer[0][0])
     return send(port, message)
 
 

@@ -7,7 +7,7 @@ import pytest
 
 from client import Tcp, Udp
 from daemon_util import wait_for
-from forwarding_rig import add, frozen, rcode, records, send
+from forwarding_rig import add, frozen, rcode_of, records, send
 from servers import HOST, PowerDNS
 
 
@@ -23,7 +23,7 @@ def test_synced_zone_returns_a_result_that_takes_a_second(site_of, confirm,
         for client in clients:
             client.send(add("host").to_wire())
         assert clients[1].receive(1) is None
-    assert [rcode(client.receive()) for client in clients] == ["NOERROR"] * 2
+    assert [rcode_of(client.receive()) for client in clients] == ["NOERROR"] * 2
     if confirm == "available":
         # After client_deadline_ms, the response awaits only one target.
         one, two = site.targets
@@ -47,4 +47,4 @@ def test_slow_update_survives_a_reload(site_of):
             assert client.exchange_now(add("host").to_wire()) is None
             site.daemon.process.send_signal(signal.SIGHUP)
             assert client.receive(2) is None
-        assert rcode(client.receive()) == "NOERROR"
+        assert rcode_of(client.receive()) == "NOERROR"

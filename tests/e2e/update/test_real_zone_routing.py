@@ -4,8 +4,8 @@ match decides where a request goes."""
 import pytest
 
 import mux
-from servers import (FORWARD, HOST, KINDS, REVERSE4, ExportedKeaD2, free_port,
-                     send_update)
+from servers import (BASE_CLASSES, FORWARD, HOST, REVERSE4, ExportedKeaD2,
+                     free_port, send_update)
 from sync_rig import CLIENT_KEY, KEY, STATIC, data, lookup, values
 
 BRANCH = "branch." + FORWARD  # STATIC has its delegation
@@ -17,11 +17,11 @@ SYNCED = {**PLAIN, "require_confirmation": "available", "sync_zones": ZONES,
 WARNING = "warning: main gets no updates of this zone"
 
 
-@pytest.fixture(name="launch", params=KINDS)
+@pytest.fixture(name="launch", params=BASE_CLASSES)
 def fixture_launch(request, stack, tmp_path_factory):
     def launch(*zones):
-        server = KINDS[request.param](tmp_path_factory.mktemp("ns"), [KEY],
-                                      zones)
+        server = BASE_CLASSES[request.param](tmp_path_factory.mktemp("ns"),
+                                             [KEY], zones)
         if FORWARD in zones:
             server.load(STATIC)
         return stack.enter_context(server)

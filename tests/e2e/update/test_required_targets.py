@@ -5,7 +5,7 @@ import pytest
 import fake
 import kea_updates
 from expect import SIGNED
-from target_util import DOWN, expect_all, no_timeout, send, update
+from target_util import DOWN, expect_all, no_timeout, send_logged, update
 from wire import NOERROR, SERVFAIL
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
@@ -34,10 +34,10 @@ def test_default_requires_every_enabled_target(start, targets, stack):
                    control_socket=True, unconfirmed="servfail")
     daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
-        assert "one=not-sent" in send(daemon, client, code=SERVFAIL)
+        assert "one=not-sent" in send_logged(daemon, client, code=SERVFAIL)
         daemon.wait_log("warning: .*ddns-muxctl disable TARGET")
         daemon.ctl("disable", "two")
-        assert "one=NOERROR" in send(daemon, client)
+        assert "one=NOERROR" in send_logged(daemon, client)
 
 
 def test_all_ignores_a_down_target_of_another_zone(start, targets, stack):
@@ -46,4 +46,4 @@ def test_all_ignores_a_down_target_of_another_zone(start, targets, stack):
     daemon = start([one, two.config(zones=[kea_updates.REVERSE])])
     daemon.wait_log(DOWN.format("two"))
     with daemon.udp_client() as client:
-        send(daemon, client)
+        send_logged(daemon, client)

@@ -15,7 +15,7 @@ pytestmark = [pytest.mark.asan, pytest.mark.protocol]
 OTHER_KEY = wire.Key("other.", secret=bytes(range(100, 132)))
 
 
-class Site:
+class HeldUpdates:
     """A daemon whose target holds all updates, and the requests sent to it."""
 
     def __init__(self, stack, start, targets, **settings):
@@ -49,7 +49,7 @@ class Site:
 
 @pytest.fixture(name="site")
 def fixture_site(stack, start, targets):
-    return lambda **settings: Site(stack, start, targets, **settings)
+    return lambda **settings: HeldUpdates(stack, start, targets, **settings)
 
 
 @pytest.mark.parametrize("workers", [1, 3])
@@ -65,7 +65,7 @@ def test_retries_cause_one_write(site, workers, rcode):
     site.daemon.stop()
     assert not site.gate.held
     assert [line["record"] for line in
-            audit_lines.parse(site.daemon.log.lines)] == ["1", "2"]
+            audit_lines.entries(site.daemon.log.lines)] == ["1", "2"]
 
 
 @pytest.mark.parametrize("workers", [1, 3])
@@ -80,7 +80,7 @@ def test_retry_of_a_failed_update_is_forwarded_after_its_deadline(site,
     site.respond(wire.NOERROR)
     site.expect(wire.SERVFAIL, wire.NOERROR, wire.NOERROR, wire.SERVFAIL)
     site.daemon.stop()
-    assert [line["rcode"] for line in audit_lines.parse(site.daemon.log.lines)
+    assert [line["rcode"] for line in audit_lines.entries(site.daemon.log.lines)
             if line["record"] == "2"] == ["SERVFAIL", "NOERROR"]
 
 

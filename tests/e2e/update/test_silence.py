@@ -15,14 +15,14 @@ from authority import ZoneServer, name_text
 from client import TIMEOUT_S
 from daemon_util import suspended, wait_for, wait_for_counters
 from expect import SIGNED, check
-from kea_updates import FORWARD, REVERSE
-from wire import (ANY, GOLDEN_KEY, NOERROR, NONE, SERVFAIL, address, message,
-                  rr, sign)
+from kea_updates import REVERSE
+from wire import (ANY, GOLDEN_KEY, NOERROR, NONE, SERVFAIL, ZONE, address,
+                  message, rr, sign)
 
 pytestmark = pytest.mark.protocol
 BRANCH = "other.test"  # with three workers, another one than FORWARD's has it
 REVERSE6 = "8.b.d.0.1.0.0.2.ip6.arpa"
-SITES = {"README": [FORWARD, REVERSE], "branch": [FORWARD, BRANCH, REVERSE]}
+SITES = {"README": [ZONE, REVERSE], "branch": [ZONE, BRANCH, REVERSE]}
 SILENCE_S, SHORT_FAULT_S, LONG_FAULT_S = 55, 50, 110
 KEA_TIMEOUT_S = 4  # as exported
 STEP_S = 2  # of the clock; well below the timeout of a healthy server
@@ -63,7 +63,7 @@ class FastSite:
         # A step ends no poll(), but this command wakes each process.
         if STOPPED not in thread_states(self.daemon.pid):
             with control_client.connect(self.daemon) as peer:
-                peer.sendall(control_client.request("log-level info"))
+                peer.sendall(control_client.encode_command("log-level info"))
                 control_client.read_response(peer)
         self.wait_idle()
 
@@ -98,7 +98,7 @@ class FastSite:
     def register(self, seconds):
         """Like retry(), for a lease: first its name, and then its address."""
         deadline_s = self.now_s() + seconds
-        rcode = self.retry(seconds, FORWARD)
+        rcode = self.retry(seconds, ZONE)
         if rcode != NOERROR:
             return rcode
         return self.retry(deadline_s - self.now_s(), REVERSE)
@@ -174,8 +174,8 @@ FAULTS = not_loaded, writes_fail, writes_hang, stopped, drops_packets
 @pytest.mark.parametrize("zone, faults", [
     pytest.param(zone, faults, id="-".join(
         [zone, *(fault.__name__ for fault in faults)])) for zone, *faults in [
-        (FORWARD, not_loaded, not_loaded), (FORWARD, writes_fail, writes_hang),
-        (FORWARD, not_loaded, drops_packets), (REVERSE, not_loaded, stopped),
+        (ZONE, not_loaded, not_loaded), (ZONE, writes_fail, writes_hang),
+        (ZONE, not_loaded, drops_packets), (REVERSE, not_loaded, stopped),
         (REVERSE, writes_hang, writes_fail)]])
 @pytest.mark.parametrize("restarts", [False, True], ids=["runs", "restarts"])
 @pytest.mark.parametrize("is_synced", [False, True], ids=["plain", "synced"])
@@ -205,19 +205,19 @@ def assert_silence_ends(site, zone):
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("zone", [BRANCH, REVERSE])
 def test_zone_that_fails_alone_gets_servfail(start_site, zone, fault):
-    site = start_site([FORWARD], [zone])
+    site = start_site([ZONE], [zone])
     fault(site.servers[1], zone)
     assert_silence_ends(site, zone)
 
 
 def test_zone_of_a_disabled_server_gets_servfail(start_site):
-    site = start_site([FORWARD], [BRANCH])
+    site = start_site([ZONE], [BRANCH])
     site.daemon.ctl("disable", "b")
     assert_silence_ends(site, BRANCH)
 
 
 def test_key_without_a_forward_zone_counts_reverse_zones(start_site):
-    site = start_site([FORWARD, REVERSE], [REVERSE6],
+    site = start_site([ZONE, REVERSE], [REVERSE6],
                       keys=[GOLDEN_KEY.config(zones=[REVERSE, REVERSE6])])
     site.servers[1].stop()
     assert_silence_ends(site, REVERSE6)
@@ -231,20 +231,20 @@ def test_report_may_have_more_zones_than_it_lists(start_site):
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_only_forward_zone_stays_silent(start_site, fault):
-    site = start_site([REVERSE], [FORWARD])
-    fault(site.servers[1], FORWARD)
-    assert site.retry(LONG_FAULT_S, FORWARD) is None
+    site = start_site([REVERSE], [ZONE])
+    fault(site.servers[1], ZONE)
+    assert site.retry(LONG_FAULT_S, ZONE) is None
 
 
 @pytest.mark.parametrize("fault", FAULTS)
 def test_fault_of_all_forward_zones_stays_silent(start_site, fault):
     site = start_site(SITES["branch"])
-    fault(site.servers[0], FORWARD, BRANCH)
-    assert site.retry(LONG_FAULT_S, FORWARD, BRANCH) is None
+    fault(site.servers[0], ZONE, BRANCH)
+    assert site.retry(LONG_FAULT_S, ZONE, BRANCH) is None
 
 
 def test_outage_of_the_other_zone_pauses_the_count(start_site):
-    site = start_site([FORWARD], [BRANCH])
+    site = start_site([ZONE], [BRANCH])
     site.servers[1].stop()
     assert site.retry(SILENCE_S * 2 / 3, BRANCH) is None
     site.daemon.ctl("disable", "a")
@@ -254,7 +254,7 @@ def test_outage_of_the_other_zone_pauses_the_count(start_site):
 
 
 def test_zone_that_another_has_starved_still_gets_servfail(start_site):
-    site = start_site([FORWARD], [BRANCH, REVERSE])
+    site = start_site([ZONE], [BRANCH, REVERSE])
     site.servers[1].stop()
     assert_silence_ends(site, BRANCH)
     assert site.retry(SHORT_FAULT_S, REVERSE) is None
@@ -263,7 +263,7 @@ def test_zone_that_another_has_starved_still_gets_servfail(start_site):
 
 @pytest.mark.asan
 def test_only_an_applied_update_restores_the_silence(start_site):
-    site = start_site([FORWARD], [BRANCH])
+    site = start_site([ZONE], [BRANCH])
     server = site.servers[1]
     fail(server, [BRANCH], fake.rcode(SERVFAIL),
          lambda r: is_write(r) and not r.msg.prereqs)
@@ -279,14 +279,14 @@ def test_only_an_applied_update_restores_the_silence(start_site):
 
 
 def test_zone_of_another_key_does_not_end_the_silence(start_site):
-    site = start_site([FORWARD], [BRANCH], keys=[
+    site = start_site([ZONE], [BRANCH], keys=[
         GOLDEN_KEY.config(zones=[BRANCH]), fake.FOREIGN_KEY])
     site.servers[1].stop()
     assert site.retry(LONG_FAULT_S, BRANCH) is None
 
 
 def test_no_silence_ends_without_the_reports_of_the_parent(start_site):
-    site = start_site([FORWARD], [BRANCH])
+    site = start_site([ZONE], [BRANCH])
     site.servers[1].stop()
     assert site.retry(2 * KEA_TIMEOUT_S, BRANCH) is None
     with suspended(site.daemon.pid):
@@ -295,7 +295,7 @@ def test_no_silence_ends_without_the_reports_of_the_parent(start_site):
 
 
 def test_stalled_audit_log_is_a_total_outage(start_site):
-    site = start_site([FORWARD], [BRANCH], audit_log=True)
+    site = start_site([ZONE], [BRANCH], audit_log=True)
     daemon = site.daemon
     fail(site.servers[1], [BRANCH], fake.ok, is_write)
     with daemon.log.grown, daemon.tcp_client() as client:  # stops the reader

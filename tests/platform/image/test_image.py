@@ -34,7 +34,7 @@ exec "$@"
 """
 
 
-class Container:
+class RunningImage:
     """Starts an image as the manual's "docker run" for that tag would. sources
     has the directories that stand for its volumes."""
 
@@ -114,9 +114,9 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
             "/srv/ddns-mux", str(etc)), shell=True, check=True)
         hosts = f"{servers.HOST} ns1 ns2\n"
         daemon = stack.enter_context(
-            Container("ddns-mux", "ddns-mux", sources, hosts))
+            RunningImage("ddns-mux", "ddns-mux", sources, hosts))
         stack.enter_context(
-            Container("metrics", "ddns-mux-metrics", sources, hosts))
+            RunningImage("metrics", "ddns-mux-metrics", sources, hosts))
         daemon.log.wait("notice: ready", mux.START_LIMIT)
         daemon.run(*json.loads(daemon.image["HEALTHCHECK"].split("CMD")[1]))
         wait = "/usr/local/sbin/ddns-muxctl", "wait", "--timeout", "60"
