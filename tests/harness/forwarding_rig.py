@@ -1,9 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Two real servers behind a ddns-mux with its default limits and timeouts. What
-works against one server has to work through ddns-mux. The control is the same
-input, sent straight to a third server of the same kind."""
+"""Messages for the tests that compare ddns-mux with a control."""
 import contextlib
-import json
 import os
 
 import dns.message
@@ -12,14 +9,9 @@ import dns.tsig
 import dns.update
 import pytest
 
-import mux
-from daemon_util import wait_for
-from namespace import free_port
-from servers import FORWARD, HOST, random_key, without_metadata
+from servers import FORWARD, HOST
 from sync_rig import CLIENT_KEY
 
-# Several limits are lower for each key once there is a second one.
-CLIENT_KEYS = [CLIENT_KEY, random_key("other-client.")]
 # For updates that cost PowerDNS a second or two of CPU time, which can take far
 # longer than the default timeout on a loaded host.
 SLOW_MS = 60000
@@ -58,51 +50,6 @@ def rcode_of(response):
 
 def hosts(count, prefix="h"):
     return [f"{prefix}{i}" for i in range(count)]
-
-
-def records(server):
-    return without_metadata(server.axfr())
-
-
-def target(server, **settings):
-    return {"address": f"{HOST}:{server.port}",
-            "tsig": server.keys[0].config(), **settings}
-
-
-class Site:
-    """Two targets, the control, and ddns-mux once start() was called."""
-
-    def __init__(self, stack, directory, kind):
-        self.stack, self.daemon, self.port = stack, None, free_port()
-        self.control, *self.targets = self.servers = [
-            stack.enter_context(kind(directory / key.name, [key], [FORWARD]))
-            for key in (CLIENT_KEY, random_key("one."), random_key("two."))]
-        self.ports = (self.control.port, self.port)
-
-    def start(self, sync=False, groups=None, keys=CLIENT_KEYS, **settings):
-        if sync:
-            settings["sync_zones"] = [FORWARD]
-        self.daemon = self.stack.enter_context(mux.Mux(
-            groups or [target(server) for server in self.targets], keys,
-            listen_udp=f"{HOST}:{self.port}", listen_tcp=f"{HOST}:{self.port}",
-            control_socket=True, **settings))
-        self.daemon.ctl("wait")
-        return self
-
-    def assert_like_control(self):
-        """Checks that the targets match the control and were never marked
-        down."""
-        for server in self.targets:
-            assert records(server) == records(self.control)
-        self.daemon.ctl("wait")
-        wait_for(self.has_no_key_error, "the status shows an error of a key")
-        self.daemon.ctl("status")
-        assert not self.daemon.log.find(r"target .*\bdown\b")
-
-    def has_no_key_error(self):
-        """The update that clears an error may be reported 0.1 s later."""
-        status = json.loads(self.daemon.ctl("status", "--json", status=None))
-        return all(key["state"] == "OK" for key in status["keys"])
 
 
 @contextlib.contextmanager

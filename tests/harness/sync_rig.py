@@ -23,11 +23,15 @@ import guide
 import mux
 import servers
 from client import TIMEOUT_S
+from daemon_util import wait_for
 from mux import muxctl
+from namespace import free_port
 from relay import Link
 from servers import FORWARD, HOST, REVERSE4, random_key, send_update
 
 KEY, CLIENT_KEY = random_key("mux."), random_key("client.")
+# Several limits are lower for each key once there is a second one.
+CLIENT_KEYS = [CLIENT_KEY, random_key("other-client.")]
 CHILD = "lab." + FORWARD  # delegated, and hosted by the same servers
 KINDS = tuple(servers.BASE_CLASSES)
 DNSSEC_TYPES = {"RRSIG", "NSEC", "NSEC3", "NSEC3PARAM", "DNSKEY", "CDS",
@@ -470,7 +474,15 @@ class Daemon(mux.Mux):
                 for rdata in rrset}
 
 
+def target(server, **settings):
+    """Returns a target group that has no name, and so is named by address."""
+    return {"address": f"{HOST}:{server.port}",
+            "tsig": server.keys[0].config(), **settings}
+
+
 class Rig:
+    """The targets, in the list servers, and the control."""
+
     def __init__(self, stack, directory):
         self.stack, self.directory = stack, directory
         self.servers, self.control = [], None
@@ -491,8 +503,39 @@ class Rig:
             self.launch(kind, f"{kind}-{len(self.servers) + 1}", records))
         return self.servers[-1]
 
+    def add_pair(self, server_class):
+        """Two targets with different keys and an empty zone. The control is of
+        the same class, and accepts the very messages that the mux gets."""
+        self.control, *self.servers = (
+            self.stack.enter_context(
+                server_class(self.directory / key.name, [key], [FORWARD]))
+            for key in (CLIENT_KEY, random_key("one."), random_key("two.")))
+        return self.servers
+
+    @property
+    def all_servers(self):
+        return [self.control, *self.servers]
+
     def daemon(self, **settings):
         return self.stack.enter_context(Daemon(self, **settings))
+
+    def default_daemon(self, sync=False, groups=None, keys=CLIENT_KEYS,
+                       **settings):
+        """A ddns-mux with its default limits and timeouts, and without links.
+        Like a server, it has one port for UDP and TCP."""
+        if sync:
+            settings["sync_zones"] = [FORWARD]
+        listen = f"{HOST}:{free_port()}"
+        daemon = self.stack.enter_context(mux.Mux(
+            groups or [target(server) for server in self.servers], keys,
+            listen_udp=listen, listen_tcp=listen, control_socket=True,
+            **settings))
+        daemon.ctl("wait")
+        return daemon
+
+    def ports(self, daemon):
+        """Where to send the same input: to the control, and to the mux."""
+        return self.control.port, daemon.tcp[1]
 
     def start(self, *kinds, records=STATIC, **settings):
         """Returns a ddns-mux, and its targets, which are in sync."""
@@ -533,6 +576,20 @@ class Rig:
             assert found == expected, (
                 f"{server.name} is missing {sorted(expected - found)[:20]} "
                 f"and has {sorted(found - expected)[:20]}")
+
+    def assert_like_control(self, daemon):
+        """The targets have the control's data at once, and were never down."""
+        def has_no_key_error():
+            status = json.loads(daemon.ctl("status", "--json", status=None))
+            return all(key["state"] == "OK" for key in status["keys"])
+
+        for server in self.servers:
+            assert data(server) == data(self.control)
+        daemon.ctl("wait")
+        # The update that clears an error may be reported 0.1 s later.
+        wait_for(has_no_key_error, "the status shows an error of a key")
+        daemon.ctl("status")
+        assert not daemon.log.find(r"target .*\bdown\b")
 
     def assert_writes_end(self, *daemons):
         """The muxes may change the zone for some turns, and then no more."""

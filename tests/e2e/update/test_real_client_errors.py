@@ -5,29 +5,30 @@ import pytest
 
 from client import Tcp, Udp
 from daemon_util import wait_for
-from forwarding_rig import (CLIENT_KEYS, add, each_mode, query, rcode_of, send,
-                            target)
+from forwarding_rig import add, each_mode, query, rcode_of, send
 from servers import FORWARD, HOST, Bind, Knot, PowerDNS
+from sync_rig import CLIENT_KEYS, target
 
 
 @pytest.mark.parametrize("kind", [Bind, Knot])
-def test_update_of_a_removed_zone_leaves_targets_up(site_of, kind):
-    site, old = site_of(kind), "old.example."
+def test_update_of_a_removed_zone_leaves_targets_up(rig, kind):
+    rig.add_pair(kind)
+    old = "old.example."
 
     def serve(*zones):
-        for server in site.servers:
+        for server in rig.all_servers:
             with server.stopped():
                 server.zones = zones
     serve(FORWARD, old)
-    site.start()
-    assert send(site.port, add("host", zone=old)) == "NOERROR"
+    daemon = rig.default_daemon()
+    assert send(daemon.tcp[1], add("host", zone=old)) == "NOERROR"
     serve(FORWARD)
-    for port in site.ports:
+    for port in rig.ports(daemon):
         with Tcp((HOST, port)) as client:
             wait_for(lambda: rcode_of(client.exchange(
                 add("host", zone=old).to_wire())) == "NOTAUTH", "no NOTAUTH")
-    site.daemon.ctl("wait")
-    site.daemon.ctl("status")
+    daemon.ctl("wait")
+    daemon.ctl("status")
 
 
 def malformed_update():
@@ -39,19 +40,20 @@ def malformed_update():
 
 @pytest.mark.parametrize("transport", ["auto", "udp"])
 @pytest.mark.parametrize("kind", [Bind, Knot])
-def test_malformed_record_gets_formerr(site_of, kind, transport):
+def test_malformed_record_gets_formerr(rig, kind, transport):
     """These servers do not sign that response."""
-    site = site_of(kind)
-    site.start(groups=[target(s, transport=transport) for s in site.targets],
-               keys=[key.config(types=["default", "CSYNC"])
-                     for key in CLIENT_KEYS])
-    for port in site.ports:
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(
+        groups=[target(s, transport=transport) for s in rig.servers],
+        keys=[key.config(types=["default", "CSYNC"])
+              for key in CLIENT_KEYS])
+    for port in rig.ports(daemon):
         with Udp((HOST, port)) as client:
             response = client.exchange(malformed_update().to_wire())
             assert response and rcode_of(response) == "FORMERR"
         assert send(port, add("host")) == "NOERROR"  # ends "failing"
-    site.daemon.wait_log("returned FORMERR")
-    site.assert_like_control()
+    daemon.wait_log("returned FORMERR")
+    rig.assert_like_control(daemon)
 
 
 def invalid_updates():
@@ -72,27 +74,29 @@ def invalid_updates():
 
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_rejected_update_does_not_affect_the_next(site_of, kind, sync):
-    site = site_of(kind).start(sync)
+def test_rejected_update_does_not_affect_the_next(rig, kind, sync):
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(sync)
     for i, message in enumerate(invalid_updates()):
         results = []
-        for port in site.ports:
+        for port in rig.ports(daemon):
             assert send(port, add("host", f"h{i}")) == "NOERROR"
             with Tcp((HOST, port)) as client:
                 results.append(rcode_of(client.exchange(message.to_wire())))
         assert results[0] == results[1], message
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
 @pytest.mark.parametrize("transport", ["auto", "udp"])
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_requests_for_unknown_zones_change_no_health(site_of, kind, transport):
-    site = site_of(kind)
-    site.start(groups=[target(s, transport=transport) for s in site.targets])
-    for port in site.ports:
+def test_requests_for_unknown_zones_change_no_health(rig, kind, transport):
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(
+        groups=[target(s, transport=transport) for s in rig.servers])
+    for port in rig.ports(daemon):
         with Udp((HOST, port)) as client:
             for message, want in ((query("example.com."), "REFUSED"),
                                   (add("h", zone="example.com."), "NOTAUTH")):
                 assert rcode_of(client.exchange(message.to_wire(), 4)) == want
         assert send(port, add("host"), "udp") == "NOERROR"
-    site.assert_like_control()
+    rig.assert_like_control(daemon)

@@ -17,61 +17,64 @@ import pytest
 import mux
 import needs
 from client import TIMEOUT_S, Tcp
-from forwarding_rig import (CLIENT_KEYS, add, each_mode, query, rcode_of,
-                            records, send, target)
+from forwarding_rig import add, each_mode, query, rcode_of, send
 from mux import muxctl
+from namespace import free_port
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      key_text, random_key, unconfined, zone_file)
-from sync_rig import CLIENT_KEY
+from sync_rig import CLIENT_KEY, CLIENT_KEYS, data, target
 from wire import Key
 
 
 @needs.ptrace  # to find the daemon, which has no PID file
-def test_original_configuration_is_accepted_as_an_operand(site_of, stack):
+def test_original_configuration_is_accepted_as_an_operand(rig, stack):
     """Five settings, no option, and a user who may write nowhere."""
-    site = site_of(PowerDNS)
+    rig.add_pair(PowerDNS)
+    mux_port = free_port()
     directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     directory.chmod(0o755)
     file = mux.write_secret(directory / "mux.conf", mux.settings_text({
-        "listen_udp": f"{HOST}:{site.port}",
-        "listen_tcp": f"{HOST}:{site.port}",
+        "listen_udp": f"{HOST}:{mux_port}",
+        "listen_tcp": f"{HOST}:{mux_port}",
         "require_confirmation": "all", "incoming_tsig": CLIENT_KEY.config(),
-        "targets": [target(server) for server in site.targets]}))
+        "targets": [target(server) for server in rig.servers]}))
     shutil.chown(file, "nobody")
     program = shutil.copy(mux.BINARY, directory)
     subprocess.run([program, file], user="nobody", check=True,
                    timeout=TIMEOUT_S)
     try:
         for by in ("udp", "tcp"):
-            for port in site.ports:
+            for port in rig.control.port, mux_port:
                 assert send(port, add(by), by) == "NOERROR"
     finally:
         for link in Path("/proc").glob("[0-9]*/exe"):
             with contextlib.suppress(OSError):
                 if os.readlink(link) == program:
                     os.kill(int(link.parent.name), signal.SIGTERM)
-    for server in site.targets:
-        assert records(server) == records(site.control)
+    for server in rig.servers:
+        assert data(server) == data(rig.control)
 
 
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_zones_of_a_target_may_name_a_parent_domain(site_of, kind):
-    site = site_of(kind)
-    site.start(groups=[target(s, zones=["org"]) for s in site.targets])
-    for port in site.ports:
+def test_zones_of_a_target_may_name_a_parent_domain(rig, kind):
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(
+        groups=[target(s, zones=["org"]) for s in rig.servers])
+    for port in rig.ports(daemon):
         with Tcp((HOST, port)) as client:
             message = add("host", zone="org.").to_wire()
             assert rcode_of(client.exchange(message)) == "NOTAUTH"
         assert send(port, add("host")) == "NOERROR"  # ends "failing"
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
-def test_commands_accept_an_address_as_a_name(site_of):
-    site = site_of(PowerDNS)
-    names = [f"{HOST}:{site.targets[0].port}",
-             f"[::ffff:{HOST}]:{site.targets[1].port}"]
-    daemon = site.start(True, [target(server, address=name) for server, name
-                               in zip(site.targets, names)]).daemon
+def test_commands_accept_an_address_as_a_name(rig):
+    rig.add_pair(PowerDNS)
+    names = [f"{HOST}:{rig.servers[0].port}",
+             f"[::ffff:{HOST}]:{rig.servers[1].port}"]
+    daemon = rig.default_daemon(True, [
+        target(server, address=name)
+        for server, name in zip(rig.servers, names)])
     status = json.loads(daemon.ctl("status", "--json"))
     assert [t["name"] for t in status["targets"]] == names
     for name in names:

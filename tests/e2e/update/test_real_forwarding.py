@@ -8,14 +8,14 @@ import pytest
 
 import needs
 from client import TIMEOUT_S
-from forwarding_rig import (CLIENT_KEYS, add, each_mode, hosts, query, send,
-                            target)
+from forwarding_rig import add, each_mode, hosts, query, send
 from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
                      random_key)
+from sync_rig import CLIENT_KEYS, target
 
 
-def test_all_fails_if_a_target_rejects_the_key(site_of, start):
-    one, two = site_of(PowerDNS).targets
+def test_all_fails_if_a_target_rejects_the_key(rig, start):
+    one, two = rig.add_pair(PowerDNS)
     daemon = start([target(one), target(two, tsig=random_key("two.").config())],
                    CLIENT_KEYS)
     for host in hosts(3):
@@ -23,9 +23,10 @@ def test_all_fails_if_a_target_rejects_the_key(site_of, start):
 
 
 @needs.ptrace
-def test_each_target_has_a_thread_that_does_its_io(site_of, tmp_path):
-    site = site_of(PowerDNS).start()
-    worker, = site.daemon.workers()
+def test_each_target_has_a_thread_that_does_its_io(rig, tmp_path):
+    rig.add_pair(PowerDNS)
+    daemon = rig.default_daemon()
+    worker, = daemon.workers()
     with subprocess.Popen(
             [find_program("strace"), "-f", "-yy", "-e", "%net,read,write",
              "-o", tmp_path / "trace", "-p", str(worker)],
@@ -33,11 +34,11 @@ def test_each_target_has_a_thread_that_does_its_io(site_of, tmp_path):
         try:
             assert "attached" in strace.stderr.readline()
             for host in hosts(100):
-                assert send(site.port, add(host)) == "NOERROR"
+                assert send(daemon.tcp[1], add(host)) == "NOERROR"
         finally:
             strace.terminate()
     threads = {str(worker)}
-    for server in site.targets:
+    for server in rig.servers:
         calls = re.findall(rf"(?m)^(\d+) .*->{HOST}:{server.port}\]",
                            (tmp_path / "trace").read_text())
         assert len(calls) >= 200 and len(set(calls)) == 1
@@ -47,12 +48,13 @@ def test_each_target_has_a_thread_that_does_its_io(site_of, tmp_path):
 
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_updates_work_over_udp(site_of, kind, sync):
+def test_updates_work_over_udp(rig, kind, sync):
     """UDP first; TCP for a large update and after a truncated response."""
-    site = site_of(kind)
-    site.start(sync, [target(s, transport="udp") for s in site.targets],
-               stats_file=str(site.control.dir / "metrics"))
-    for port in site.ports:
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(
+        sync, [target(s, transport="udp") for s in rig.servers],
+        stats_file=str(rig.control.dir / "metrics"))
+    for port in rig.ports(daemon):
         for host in hosts(20):
             assert send(port, add(host), "udp") == "NOERROR"
         taken, large = add("h0"), add()
@@ -64,9 +66,9 @@ def test_updates_work_over_udp(site_of, kind, sync):
         response, used_tcp = dns.query.udp_with_fallback(
             query(f"large.{FORWARD}", "TXT"), HOST, TIMEOUT_S, port)
         assert used_tcp and len(response.answer[0]) == 10
-    site.assert_like_control()
-    site.daemon.stop()
-    metrics = (site.control.dir / "metrics").read_text()
+    rig.assert_like_control(daemon)
+    daemon.stop()
+    metrics = (rig.control.dir / "metrics").read_text()
     udp, tcp = ([int(n) for n in re.findall(
         rf'target_requests_total{{.*"{by}"}} (\d+)', metrics)]
         for by in ("udp", "tcp"))

@@ -10,9 +10,9 @@ import pytest
 import needs
 from client import Tcp
 from forwarding_rig import (SLOW_MS, add, each_mode, frozen, hosts, query,
-                            rcode_of, records, send, target)
+                            rcode_of, send)
 from servers import FORWARD, HOST, Bind, Knot, PowerDNS, find_program, key_text
-from sync_rig import CLIENT_KEY
+from sync_rig import CLIENT_KEY, data, target
 
 
 class LargePowerDNS(PowerDNS):
@@ -26,39 +26,42 @@ class LargePowerDNS(PowerDNS):
 
 @each_mode
 @pytest.mark.slow
-def test_fifty_hosts_are_added_to_a_large_powerdns_zone(site_of, sync):
-    site = site_of(LargePowerDNS)
-    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
+def test_fifty_hosts_are_added_to_a_large_powerdns_zone(rig, sync):
+    rig.add_pair(LargePowerDNS)
+    daemon = rig.default_daemon(
+        sync, [target(s, timeout_ms=SLOW_MS) for s in rig.servers])
     message = add()
     for host in hosts(50):
         message.replace(host, 300, "A", "192.0.2.3")
-    for port in site.ports:
+    for port in rig.ports(daemon):
         assert send(port, message) == "NOERROR"
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
 @each_mode
 @pytest.mark.parametrize("kind", [PowerDNS, Bind, Knot])
-def test_one_update_changes_three_hundred_ttls(site_of, kind, sync):
+def test_one_update_changes_three_hundred_ttls(rig, kind, sync):
     """As octoDNS sends it: 600 records. One host is new, because Knot 3.5
     ignores an update that changes only TTLs."""
-    site = site_of(kind)
-    site.start(sync, [target(s, timeout_ms=SLOW_MS) for s in site.targets])
+    rig.add_pair(kind)
+    daemon = rig.default_daemon(
+        sync, [target(s, timeout_ms=SLOW_MS) for s in rig.servers])
     message = add("new")
     for host in hosts(300):
         message.replace(host, 600, "A", "192.0.2.1")
-    for port in site.ports:
+    for port in rig.ports(daemon):
         assert send(port, add(*hosts(300))) == "NOERROR"
         assert send(port, message) == "NOERROR"
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
 @pytest.mark.parametrize("workers", [1, 2])
-def test_largest_update_is_applied(site_of, workers):
-    site = site_of(Knot).start(workers=workers)
-    for port in site.ports:
+def test_largest_update_is_applied(rig, workers):
+    rig.add_pair(Knot)
+    daemon = rig.default_daemon(workers=workers)
+    for port in rig.ports(daemon):
         assert send(port, add(*hosts(3000))) == "NOERROR"
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
 TOFU = """
@@ -91,10 +94,11 @@ resource "dns_a_record_set" "host" {{
 @pytest.mark.parametrize("parallelism, sync",
                          [(10, False), (20, False), (20, True)])
 @pytest.mark.large_package
-def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
-    site = site_of(PowerDNS).start(sync)
+def test_parallel_opentofu_run_succeeds(rig, tmp_path, parallelism, sync):
+    rig.add_pair(PowerDNS)
+    daemon = rig.default_daemon(sync)
     tofu = Path(find_program("tofu"))
-    for port in site.ports:
+    for port in rig.ports(daemon):
         directory = tmp_path / str(port)
         directory.mkdir()
         (directory / "main.tf").write_text(
@@ -104,34 +108,36 @@ def test_parallel_opentofu_run_succeeds(site_of, tmp_path, parallelism, sync):
                 ["apply", "-auto-approve", f"-parallelism={parallelism}"]):
             subprocess.run([tofu, *command, "-no-color"], cwd=directory,
                            stdout=subprocess.DEVNULL, timeout=120, check=True)
-    assert len(records(site.control)) == 101
-    site.assert_like_control()
+    assert len(data(rig.control)) == 101
+    rig.assert_like_control(daemon)
 
 
 @pytest.mark.parametrize("connections, depth", [(100, 1), (100, 4), (30, 16)])
 @pytest.mark.parametrize("what", ["update", "query", "unsigned-query"])
-def test_burst_of_connections_is_served(site_of, what, connections, depth):
+def test_burst_of_connections_is_served(rig, what, connections, depth):
     """All connections are open before the first one sends, and all send before
     a server responds."""
     make = {"update": add, "query": lambda _: query(),
             "unsigned-query": lambda _: dns.message.make_query(FORWARD, "SOA")}
-    site = site_of(Knot).start()
+    rig.add_pair(Knot)
+    daemon = rig.default_daemon()
     messages = [make[what](h).to_wire() for h in hosts(connections * depth)]
-    for port in site.ports:
+    for port in rig.ports(daemon):
         with contextlib.ExitStack() as stack:
             clients = [stack.enter_context(Tcp((HOST, port)))
                        for _ in range(connections)] * depth
-            with frozen(site.servers):
+            with frozen(rig.all_servers):
                 for client, message in zip(clients, messages):
                     client.send(message)
             assert {rcode_of(c.receive()) for c in clients} == {"NOERROR"}
-    site.assert_like_control()
+    rig.assert_like_control(daemon)
 
 
-def test_one_connection_serves_many_messages(site_of):
-    site = site_of(Knot).start()
+def test_one_connection_serves_many_messages(rig):
+    rig.add_pair(Knot)
+    daemon = rig.default_daemon()
     messages = [add(host).to_wire() for host in hosts(1100)]
-    for port in site.ports:
+    for port in rig.ports(daemon):
         with Tcp((HOST, port)) as client:
             assert set(map(rcode_of, client.pipeline(messages))) == {"NOERROR"}
-    site.assert_like_control()
+    rig.assert_like_control(daemon)

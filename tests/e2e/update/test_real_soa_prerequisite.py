@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Prerequisites on the SOA record, whose serial differs between servers."""
-from forwarding_rig import (add, each_mode, hosts, query, response_to, send,
-                            target)
+from forwarding_rig import add, each_mode, hosts, query, response_to, send
 from servers import FORWARD, Knot
+from sync_rig import target
 
 
 def add_if_soa_is_unchanged(port, host):
@@ -12,22 +12,23 @@ def add_if_soa_is_unchanged(port, host):
 
 
 @each_mode
-def test_soa_prerequisite_is_refused_with_several_targets(site_of, sync):
-    site = site_of(Knot).start(sync)
+def test_soa_prerequisite_is_refused_with_several_targets(rig, sync):
+    rig.add_pair(Knot)
+    daemon = rig.default_daemon(sync)
     for host in hosts(3):  # with equal serials, then with different ones
-        assert add_if_soa_is_unchanged(site.control.port, host) == "NOERROR"
-        assert add_if_soa_is_unchanged(site.port, f"x{host}") == "REFUSED"
+        assert add_if_soa_is_unchanged(rig.control.port, host) == "NOERROR"
+        assert add_if_soa_is_unchanged(daemon.tcp[1], f"x{host}") == "REFUSED"
         message = add(host)
         message.present(FORWARD, "SOA")
-        assert send(site.port, message) == "NOERROR"
-        site.targets[0].edit("add bump 60 A 192.0.2.1")
-        site.targets[0].edit("delete bump")
-    site.daemon.wait_log("warning: client .*SOA prerequisite")
-    site.assert_like_control()
+        assert send(daemon.tcp[1], message) == "NOERROR"
+        rig.servers[0].edit("add bump 60 A 192.0.2.1")
+        rig.servers[0].edit("delete bump")
+    daemon.wait_log("warning: client .*SOA prerequisite")
+    rig.assert_like_control(daemon)
 
 
-def test_soa_prerequisite_works_with_one_target(site_of):
-    site = site_of(Knot)
-    site.start(groups=[target(site.targets[0])])
-    for port in site.ports:
+def test_soa_prerequisite_works_with_one_target(rig):
+    rig.add_pair(Knot)
+    daemon = rig.default_daemon(groups=[target(rig.servers[0])])
+    for port in rig.ports(daemon):
         assert add_if_soa_is_unchanged(port, "host") == "NOERROR"
