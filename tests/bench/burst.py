@@ -16,15 +16,17 @@ from typing import NamedTuple
 
 import dns.reversename
 
-import mux
-import servers
-import shim
-from daemon_util import wait_for
+from harness import mux
+from harness.host import shim
+from harness.real import ZONES
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
+from harness.real.link import Link
+from harness.real.powerdns import CachingPowerDNS
+from harness.real.server import STOP_TIMEOUT
+from harness.wait import wait_for
 from kea import Kea, address_of, name_of
 from real import parse_args, wait_in_sync
-from relay import Link
-from servers import BASE_CLASSES
-from sync_rig import CachingPowerDNS
 
 TARGETS = 2
 MAX_INFLIGHT = 64  # Kea works on 32, and more can overflow its socket
@@ -93,7 +95,7 @@ class BurstSite:
     def __init__(self, stack, library, case, binary, is_synced):
         enter = stack.enter_context
         directory = pathlib.Path(enter(tempfile.TemporaryDirectory()))
-        key = servers.random_key("server.")
+        key = random_key("server.")
         self.case, self.is_synced = case, is_synced
         self.storage = enter(shim.controlled(library))
         # The default caches of PowerDNS save it many statements.
@@ -104,7 +106,7 @@ class BurstSite:
         ports = [server.port if case.fsync_ms or case.statement_us else
                  enter(BadLink(server, case)).port for server in self.servers]
         if binary:
-            key = servers.random_key("client.")
+            key = random_key("client.")
             self.mux = enter(self.make_mux(binary, key, ports))
         port = self.mux.udp[1] if binary else ports[0]
         self.kea = Kea(stack, directory / "d2", key, port,
@@ -114,7 +116,7 @@ class BurstSite:
 
     def make_mux(self, binary, key, ports):
         transport = "udp" if self.case.loss else "auto"
-        sync = {"sync_zones": list(servers.ZONES)} if self.is_synced else {}
+        sync = {"sync_zones": list(ZONES)} if self.is_synced else {}
         return mux.Mux(
             [server.as_target(f"t{i}", port=ports[i], transport=transport,
                               timeout_ms=self.case.timeout_ms)
@@ -132,7 +134,7 @@ class BurstSite:
             return seen.count(seen[-1]) > 1
         if self.is_synced:
             wait_in_sync(self.mux)
-        wait_for(is_stable, "the last write is missing", servers.STOP_TIMEOUT)
+        wait_for(is_stable, "the last write is missing", STOP_TIMEOUT)
 
     def step(self, hosts, change, ttl, is_slow):
         """Returns the hosts that are wrong on any server afterwards."""

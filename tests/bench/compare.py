@@ -15,18 +15,20 @@ import tempfile
 import time
 from statistics import median
 
-import mux
-import servers
+from harness import mux
+from harness.host.files import write_secret
+from harness.real import FORWARD, HOST
+from harness.real.keys import key_text, random_key
 from real import memory_bytes, parse_args, ratio, synced_mux
 from zones import loaded, transfer
 
-KEYS = [servers.random_key("t0."), servers.random_key("t1.")]
+KEYS = [random_key("t0."), random_key("t1.")]
 BASE_NAMES = 10  # zone size for measuring the baseline memory
 
 
 def start(binary, file):
     return subprocess.Popen([pathlib.Path(binary).with_name("ddns-muxctl"),
-                             "-f", file, "compare", servers.FORWARD],
+                             "-f", file, "compare", FORWARD],
                             stdout=subprocess.DEVNULL)
 
 
@@ -43,7 +45,7 @@ def memory(binary, file, pair):
     while process.poll() is None:
         peak = max(peak, memory_bytes(process.pid, "VmHWM"))
         time.sleep(0.0005)
-    with synced_mux(pair, servers.random_key("client."), binary) as daemon:
+    with synced_mux(pair, random_key("client."), binary) as daemon:
         return peak, memory_bytes(*daemon.workers(), "VmHWM")
 
 
@@ -53,9 +55,9 @@ def count(server):
 
 def kdig(server):
     key = "{algorithm}:{name}:{secret}".format(
-        **servers.key_text(server.keys[0]))
-    subprocess.run(["kdig", f"@{servers.HOST}", "-p", str(server.port), "-y",
-                    key, "+noall", "+timeout=60", servers.FORWARD, "AXFR"],
+        **key_text(server.keys[0]))
+    subprocess.run(["kdig", f"@{HOST}", "-p", str(server.port), "-y",
+                    key, "+noall", "+timeout=60", FORWARD, "AXFR"],
                    stdout=subprocess.DEVNULL, check=True)
 
 
@@ -75,7 +77,7 @@ def measure(kind, names, rounds, binaries):
         one, two = (loaded(kind, directory / key.name, key, names)
                     for key in KEYS)
         with one, two:
-            file = mux.write_secret(
+            file = write_secret(
                 directory / "ddns-mux.conf",
                 mux.config_text([one.as_target("t0"), two.as_target("t1")]))
             found = [(plain(count, (one, two)), plain(kdig, (one, two)),

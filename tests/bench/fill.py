@@ -12,12 +12,13 @@ import itertools
 import tempfile
 import time
 
-import servers
+from harness.real import ZONES
+from harness.real.keys import random_key
 from kea import Kea
 from real import parse_args, synced_mux, wait_in_sync
 from zones import loaded
 
-KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
+KEY, MUX_KEY = map(random_key, ("client.", "mux."))
 KEA_TIMEOUT_MS = 4000  # as "ddns-muxctl export kea" writes it
 CLIENT_DEADLINE_MS = 400  # the default
 BATCH, BATCH_S = 5, 0.1  # 50 hosts per second
@@ -28,7 +29,7 @@ def measure(kind, names, binary):
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1))
         targets = [stack.enter_context(loaded(
-            kind, f"{directory}/{i}", MUX_KEY, names, servers.ZONES))
+            kind, f"{directory}/{i}", MUX_KEY, names, ZONES))
             for i in range(2)]
         daemon = stack.enter_context(synced_mux(
             targets, KEY, binary, client_deadline_ms=CLIENT_DEADLINE_MS))

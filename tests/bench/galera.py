@@ -3,9 +3,12 @@
 import os
 import shutil
 
-import servers
-from namespace import free_port
-from pdns_backends import MariaDB, SqlPowerDNS, output_of
+from harness.host.files import find_program
+from harness.host.namespace import free_port
+from harness.real import HOST
+from harness.real.powerdns import SqlPowerDNS
+from harness.real.server import Server
+from harness.real.sql import MariaDB, output_of
 
 PROVIDER = "/usr/lib/galera/libgalera_smm.so"
 CLUSTER = "bench"
@@ -24,39 +27,39 @@ class GaleraNode(DurableMariaDB):
 
     def __init__(self, first=None):
         super().__init__()
-        self.address = f"{servers.HOST}:{free_port()}"
+        self.address = f"{HOST}:{free_port()}"
         self.peer = first.address if first else ""
 
     def configure(self):
         shutil.chown(self.dir, self.USER)
-        output_of(servers.find_program("mariadb-install-db"), "--no-defaults",
+        output_of(find_program("mariadb-install-db"), "--no-defaults",
                   f"--user={self.USER}", f"--datadir={self.dir}/data")
 
     def command(self):
         return [*super().command(), "--wsrep-on", "--binlog-format=ROW",
                 "--innodb-autoinc-lock-mode=2",
-                f"--wsrep-sst-receive-address={servers.HOST}:{self.port}",
+                f"--wsrep-sst-receive-address={HOST}:{self.port}",
                 f"--wsrep-provider={PROVIDER}",
                 f"--wsrep-cluster-name={CLUSTER}",
                 f"--wsrep-cluster-address=gcomm://{self.peer}",
                 f"--wsrep-node-address={self.address}",
                 "--wsrep-provider-options="
                 f"gmcast.listen_addr=tcp://{self.address};"
-                f"ist.recv_addr={servers.HOST}:{free_port()}"]
+                f"ist.recv_addr={HOST}:{free_port()}"]
 
     def answers(self):
         return super().answers() and "Synchronized with group" in self.log()
 
 
-class Arbitrator(servers.Server):
+class Arbitrator(Server):
     def __init__(self, directory, first):
         super().__init__(directory)
         self.peer = first.address
 
     def command(self):
-        return [servers.find_program("garbd"), "--group", CLUSTER,
+        return [find_program("garbd"), "--group", CLUSTER,
                 "--address", f"gcomm://{self.peer}", "--options",
-                f"gmcast.listen_addr=tcp://{servers.HOST}:{self.port}"]
+                f"gmcast.listen_addr=tcp://{HOST}:{self.port}"]
 
     def answers(self):
         return "-> SYNCED" in self.log()

@@ -18,14 +18,17 @@ import threading
 import time
 from typing import NamedTuple
 
-import mux
-import servers
-import shim
 from galera import DurableMariaDB, start_cluster
-from pdns_backends import SqlPowerDNS
+from harness import mux
+from harness.host import shim
+from harness.real import FORWARD, ZONES
+from harness.real.kea import KeaD2, name_change
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
+from harness.real.link import Link
+from harness.real.powerdns import SqlPowerDNS
+from harness.real.zones import without_metadata, zone_at_start
 from real import parse_args, ratio, wait_in_sync
-from relay import Link
-from servers import BASE_CLASSES
 
 MAX_INFLIGHT = 96  # kea-dhcp-ddns drops requests above this
 TIMEOUT_S = 600.0
@@ -36,7 +39,7 @@ BURST_HOSTS = range(1000000, 1000200)  # those of the second Kea
 # Kea's requests for each host. It sends those of a renewal only if
 # ddns-update-on-renew is set.
 STEPS = {"add": ["add"], "renew": ["remove", "add"], "remove": ["remove"]}
-SERVER_KEY, KEA_KEY, SECOND_KEY = map(servers.random_key,
+SERVER_KEY, KEA_KEY, SECOND_KEY = map(random_key,
                                       ("server.", "kea.", "second."))
 
 
@@ -62,7 +65,7 @@ CASES = {
 
 
 def name_of(host):
-    return f"host-{host}.{servers.FORWARD}"
+    return f"host-{host}.{FORWARD}"
 
 
 def address_of(host):
@@ -75,7 +78,7 @@ class Kea:
     def __init__(self, stack, directory, key, port, **settings):
         self.hosts = self.failed = 0
         self.d2 = stack.enter_context(
-            servers.KeaD2(directory, key, port, **settings))
+            KeaD2(directory, key, port, **settings))
         self.log = stack.enter_context(open(self.d2.log_path))
 
     def add(self, count, inflight):
@@ -91,7 +94,7 @@ class Kea:
     def send(self, kinds, hosts, inflight, **lease):
         """Sends requests of these kinds for one host after another. Returns the
         seconds until Kea has finished all."""
-        requests = [servers.name_change(
+        requests = [name_change(
             kind, f"client-{n}", name_of(n), address_of(n), **lease)
             for n in hosts for kind in kinds]
         count = len(requests)
@@ -162,7 +165,7 @@ class KeaSite:
         return link.port
 
     def start_mux(self, setup, binary, ports, keys):
-        sync = {"sync_zones": list(servers.ZONES)} if setup == "sync" else {}
+        sync = {"sync_zones": list(ZONES)} if setup == "sync" else {}
         daemon = self.stack.enter_context(mux.Mux(
             [server.as_target(f"t{i}", port=ports[i])
              for i, server in enumerate(self.servers)],
@@ -205,9 +208,9 @@ class KeaSite:
         # Kea may have its response before the slower server has the update.
         if self.synced_mux:
             wait_in_sync(self.synced_mux)
-        empty = set().union(*map(servers.zone_at_start, servers.ZONES))
+        empty = set().union(*map(zone_at_start, ZONES))
         return sum(kea.failed for kea in self.keas) + sum(
-            len(servers.without_metadata(server.contents()) - empty)
+            len(without_metadata(server.contents()) - empty)
             for server in self.servers)
 
 

@@ -17,12 +17,14 @@ import time
 import timeit
 from statistics import median
 
-import mux
-from dhcp_site import KEA_GROUP, Kea4, mac
-from namespace import free_port
+from harness import mux
+from harness.host.namespace import free_port
+from harness.real import FORWARD
+from harness.real.dhcp_site import KEA_GROUP, Kea4, mac
+from harness.real.kea import dhcid
+from harness.real.keys import KEY
+from harness.real.kinds import BASE_CLASSES
 from real import memory_bytes, parse_args, ratio, synced_mux
-from servers import BASE_CLASSES, FORWARD, dhcid
-from sync_rig import KEY
 
 SUBNET, REVERSE = ipaddress.ip_network("10.0.0.0/8"), "10.in-addr.arpa."
 PAGE = 1000  # leases

@@ -7,10 +7,12 @@ import os
 import subprocess
 from typing import Callable, NamedTuple
 
-import mux
-import servers
+from harness import mux
+from harness.real import HOST
+from harness.real.dnsdist import Dnsdist
+from harness.real.server import Server
+from harness.wire import Key
 from real import tasks
-from wire import Key
 
 # The program under test gets one CPU, and all other processes the others.
 CPUS = sorted(os.sched_getaffinity(0))
@@ -30,7 +32,7 @@ def pin(pids, cpus):
         os.sched_setaffinity(int(task.name), cpus)
 
 
-class Sink(servers.Server):
+class Sink(Server):
     """Simulated targets, one for each key."""
 
     def __init__(self, directory, build, keys):
@@ -47,7 +49,7 @@ class Sink(servers.Server):
 
     def addresses(self):
         ports = self.log().splitlines()[0].split()
-        return [f"{servers.HOST}:{port}" for port in ports]
+        return [f"{HOST}:{port}" for port in ports]
 
     def counts(self):
         self.stop()
@@ -80,7 +82,7 @@ def dnsdist(directory, first, *others):
     neither verifies nor signs, so all targets need the client's key."""
     rules = [f'newServer({{address="{first}"}}):setUp()',
              *(f'addAction(AllRule(), TeeAction("{to}"))' for to in others)]
-    with servers.Dnsdist(directory, "\n".join(rules)) as server:
+    with Dnsdist(directory, "\n".join(rules)) as server:
         yield Program([server.process.pid], server.port, [], server.stop)
 
 

@@ -13,19 +13,20 @@ import subprocess
 import tempfile
 from statistics import median
 
-import mux
-import servers
+from harness import mux
+from harness.real import FORWARD, HOST
+from harness.real.keys import key_text, random_key
+from harness.real.kinds import BASE_CLASSES
 from programs import dnsdist
 from real import cpu_s, parse_args, ratio
-from servers import BASE_CLASSES
 
 SECONDS, OUTSTANDING = 2, 8
-SERVER_KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
+SERVER_KEY, CLIENT_KEY = map(random_key, ("mux.", "client."))
 
 
 def exchange(port, key, file):
     """Runs dnsperf and returns the number of completed queries."""
-    text = servers.key_text(key)
+    text = key_text(key)
     done = subprocess.run(
         ["dnsperf", "-s", "127.0.0.1", "-p", str(port), "-d", file, "-l",
          str(SECONDS), "-q", str(OUTSTANDING), "-c", "4", "-y",
@@ -40,11 +41,11 @@ def measure(kind, args):
         directory = pathlib.Path(stack.enter_context(
             tempfile.TemporaryDirectory()))
         file = directory / "queries"
-        file.write_text(f"{servers.FORWARD} SOA\n")
+        file.write_text(f"{FORWARD} SOA\n")
         server = stack.enter_context(BASE_CLASSES[kind](directory / kind,
                                                         [SERVER_KEY]))
         proxy = stack.enter_context(
-            dnsdist(directory / "dnsdist", f"{servers.HOST}:{server.port}"))
+            dnsdist(directory / "dnsdist", f"{HOST}:{server.port}"))
         setups = {"dnsdist": (proxy.pids, proxy.port, SERVER_KEY)}
         for label, binary in args.programs.items():
             for transport in ("auto", "udp"):

@@ -12,11 +12,11 @@ import tempfile
 import time
 from statistics import median
 
-import mux
 import programs
-import servers
+from harness import mux
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
 from real import parse_args, ratio, synced_mux, wait_in_sync
-from servers import BASE_CLASSES
 
 BUILD = pathlib.Path(mux.BINARY).parent
 KEY = programs.CLIENT_KEY
@@ -35,7 +35,7 @@ def measure(kind, names, binary):
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         *targets, control = (stack.enter_context(BASE_CLASSES[kind](
-            f"{directory}/{i}", [servers.random_key("mux."), KEY], zones=ZONES))
+            f"{directory}/{i}", [random_key("mux."), KEY], zones=ZONES))
             for i in range(3))
         daemon = stack.enter_context(synced_mux(targets, KEY, binary))
         daemon.ctl("disable", "t1")

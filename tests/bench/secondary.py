@@ -18,12 +18,14 @@ from typing import NamedTuple
 import dns.message
 import dns.query
 
-import servers
+from harness.real import FORWARD, HOST
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
+from harness.real.messages import send_update
+from harness.real.replication import PAIRS, replicating_pair
 from real import parse_args, synced_mux
-from replication import PAIRS, replicating_pair
-from servers import BASE_CLASSES, FORWARD, HOST, send_update
 
-KEY, MUX_KEY = map(servers.random_key, ("client.", "mux."))
+KEY, MUX_KEY = map(random_key, ("client.", "mux."))
 # Updates per round, and the range of their intervals in seconds. The intervals
 # are random, so that updates fall anywhere in the period of a server's timers.
 # An "idle" interval exceeds BIND's notify-delay, the longest of those timers.

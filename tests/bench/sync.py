@@ -8,7 +8,6 @@ deletions. Two PowerDNS servers; ddns-mux has its default timeouts.
         [large | holder | zones | distant | purge | purge_tuned | release |
          release_pgsql | release_mysql ...]
 """
-import base64
 import contextlib
 import functools
 import itertools
@@ -22,13 +21,17 @@ import types
 from ipaddress import ip_address
 
 import kea
-import servers
-from mux import muxctl
-from pdns_backends import MariaDB, PostgreSQL, SqlPowerDNS
+from harness.mux import muxctl
+from harness.real import FORWARD, REVERSE6
+from harness.real.bookkeeping import DAY_S, HOUR_S, marker, stamp
+from harness.real.kea import claim, dhcid_text, renew
+from harness.real.keys import CLIENT_KEY, KEY
+from harness.real.kinds import RIG_CLASSES
+from harness.real.messages import lookup, send_update
+from harness.real.powerdns import SqlPowerDNS
+from harness.real.rig import Daemon
+from harness.real.sql import MariaDB, PostgreSQL
 from real import parse_args, synced_mux, wait_in_sync
-from servers import FORWARD, REVERSE6, send_update
-from sync_rig import (CLIENT_KEY, DAY_S, HOUR_S, KEY, RIG_CLASSES, Daemon,
-                      claim, lookup, marker, renew, stamp)
 
 DEFAULTS = {"client_deadline_ms": 400}  # the harness would raise it
 LIMIT_S = 180
@@ -232,11 +235,10 @@ def leased_zones(leases):
         name = f"host-{n}.{FORWARD}"
         address = ip_address(f"2001:db8::{n:x}")
         pointer = f"{address.reverse_pointer}."
-        digest = bytes.fromhex(servers.dhcid(f"client-{n}", name))
-        dhcid = base64.b64encode(digest).decode()
+        identity = dhcid_text(f"client-{n}", name)
         for zone, owner, record in ((FORWARD, name, f"AAAA {address}"),
                                     (REVERSE6, pointer, f"PTR {name}")):
-            found[zone].append(f"{owner} {record}\n{owner} DHCID {dhcid}\n" +
+            found[zone].append(f"{owner} {record}\n{owner} {identity}\n" +
                                stamp(owner, HOUR_S))
     return {zone: "".join(lines) for zone, lines in found.items()}
 

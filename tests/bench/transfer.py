@@ -8,13 +8,13 @@ transfer, and the worker's memory. Uses the end-to-end test harness.
 import statistics
 import tempfile
 
-import servers
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
 from real import memory_bytes, plain_mux
-from servers import BASE_CLASSES
 from zones import loaded, transfer
 
 NAMES, ROUNDS = 100000, 25
-KEY, CLIENT_KEY = map(servers.random_key, ("mux.", "client."))
+KEY, CLIENT_KEY = map(random_key, ("mux.", "client."))
 
 
 def memory_mb(daemon, field):

@@ -7,11 +7,11 @@ import time
 import dns.message
 import dns.tsig
 
-import servers
-from servers import BASE_CLASSES
+from harness.real import FORWARD, HOST
+from harness.real.kinds import BASE_CLASSES
 
 
-def loaded(kind, directory, key, names, zones=(servers.FORWARD,)):
+def loaded(kind, directory, key, names, zones=(FORWARD,)):
     """Returns a server, not yet started, with that many hosts."""
     server = BASE_CLASSES[kind](directory, [key], zones)
     server.load("".join(
@@ -24,11 +24,11 @@ def loaded(kind, directory, key, names, zones=(servers.FORWARD,)):
 def transfer(port, key, names):
     """Returns the duration of an AXFR in seconds. Only counts the records, so
     that the client is not the bottleneck."""
-    query = dns.message.make_query(servers.FORWARD, "AXFR")
+    query = dns.message.make_query(FORWARD, "AXFR")
     query.use_tsig(dns.tsig.Key(key.name, key.secret))
     wire, left = query.to_wire(), names + 3  # NS, and SOA at both ends
     start_s = time.perf_counter()
-    with socket.create_connection((servers.HOST, port), 60) as sock:
+    with socket.create_connection((HOST, port), 60) as sock:
         sock.sendall(struct.pack(">H", len(wire)) + wire)
         with sock.makefile("rb", 1 << 20) as stream:
             while left > 0:

@@ -6,7 +6,7 @@ import subprocess
 
 import pytest
 
-import mux
+from harness import mux
 
 HERE = pathlib.Path(__file__).resolve().parent
 

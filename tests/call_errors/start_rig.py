@@ -6,13 +6,13 @@ import re
 import signal
 import subprocess
 
-import mux
-from client import Closed, Tcp, Udp
-from daemon_util import wait_for
-from expect import SIGNED, check
+from harness import mux
+from harness.host.process import Log, is_running
+from harness.wait import wait_for
+from harness.wire.client import Closed, Tcp, Udp
+from harness.wire.expect import SIGNED, check
+from harness.wire.updates import update
 from injector import REPORTS, shared
-from mux import is_running
-from target_util import update
 
 TIMEOUT_S = 60.0
 # glibc does not check its allocations in this function, which is called only
@@ -38,8 +38,8 @@ class StartTrial:
             [mux.BINARY, *self.args], env=env, stdin=subprocess.DEVNULL,
             stdout=subprocess.PIPE, stderr=subprocess.PIPE,
             start_new_session=True)
-        self.log, self.out = (mux.Log(self.process.stderr),
-                              mux.Log(self.process.stdout))
+        self.log, self.out = (Log(self.process.stderr),
+                              Log(self.process.stdout))
         return self
 
     def __exit__(self, *exc):

@@ -12,12 +12,14 @@ import time
 
 import pytest
 
-import fake
-import guide
-import mux
-from daemon_util import wait_for
+from harness import mux
+from harness.guides import guide
+from harness.host.files import write_secret
+from harness.host.process import children
+from harness.mux import muxctl
+from harness.scripted import fake
+from harness.wait import wait_for
 from injector import ERRORS, PARENT, REPORTS, Call
-from mux import muxctl
 from start_rig import SYMPTOM, StartTrial, explained, serve
 
 # The processes that a reload creates, in fork order.
@@ -46,7 +48,7 @@ def fixture_targets():
 
 def replace(run, text):
     """Replaces the configuration file atomically."""
-    new = mux.write_secret(run.directory / "new.conf", text)
+    new = write_secret(run.directory / "new.conf", text)
     return str(new.rename(run.directory / "ddns-mux.conf"))
 
 
@@ -82,7 +84,7 @@ def arm(run, call):
 def settle(run):
     """Waits for draining workers, which would disturb the next reload."""
     run.control.arm(NOTHING)
-    wait_for(lambda: len(mux.children(run.process.pid)) == 1,
+    wait_for(lambda: len(children(run.process.pid)) == 1,
              "an old worker or a zombie remains", TIMEOUT_S)
 
 

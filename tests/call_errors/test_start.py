@@ -9,10 +9,10 @@ import signal
 
 import pytest
 
-import fake
-import mux
-import needs
-import wire
+from harness import mux, wire
+from harness.host import needs
+from harness.host.files import write_secret
+from harness.scripted import fake
 from injector import (ERRORS, PARENT, READER, REPORTS, WORKER, Call, calls_of,
                       each)
 from start_rig import SYMPTOM, TIMEOUT_S, StartTrial, explained, serve
@@ -34,7 +34,7 @@ def check_pidfile(path):
 
 
 def configuration(directory, target, **settings):
-    return str(mux.write_secret(
+    return str(write_secret(
         directory / "ddns-mux.conf",
         mux.config_text([target.config()], user=USER,
                         sync_zones=["synced.test"], **settings)))
@@ -135,11 +135,11 @@ def test_background_start_serves_or_exits_1(injector, target, tmp_path,
 def full_configuration(directory):
     """Writes a configuration that uses every kind of input file."""
     secret = wire.Key("a.example.", bytes(32)).config()["key"]
-    mux.write_secret(directory / "bare.key", secret)
-    mux.write_secret(directory / "clause.key", 'key "b.example." { algorithm '
-                     f'hmac-sha256; secret "{secret}"; }};')
-    mux.write_secret(directory / "more.conf",
-                     mux.settings_text({"unconfirmed": "servfail"}))
+    write_secret(directory / "bare.key", secret)
+    write_secret(directory / "clause.key", 'key "b.example." { algorithm '
+                 f'hmac-sha256; secret "{secret}"; }};')
+    write_secret(directory / "more.conf",
+                 mux.settings_text({"unconfirmed": "servfail"}))
     one = dict(name="one", address="192.0.2.1:5300", zones=["c.", "b.", "c."],
                tsig=dict(name="t.", key=secret))
     two = dict(name="two", address="192.0.2.2", transport="tcp",
@@ -147,7 +147,7 @@ def full_configuration(directory):
     keys = [dict(name="a.example.", key_file="bare.key",
                  sources=["192.0.2.0/24", "::1"], zones=["b.", "c."]),
             dict(name="b.example.", key_file="clause.key")]
-    file = mux.write_secret(directory / "full.conf", mux.config_text(
+    file = write_secret(directory / "full.conf", mux.config_text(
         [one, two], keys, listen_udp=["0.0.0.0:5300"], user="nobody",
         require_confirmation=1) + '@include "more.conf"\n')
     return str(file)

@@ -6,11 +6,11 @@ import itertools
 
 import pytest
 
-import needs
-import wire
-from authority import ZoneServer
+from harness import wire
+from harness.host import needs
+from harness.mux import LONG_DEADLINE, Mux
+from harness.scripted.authority import ZoneServer
 from injector import ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call, shared
-from mux import LONG_DEADLINE, Mux
 from update_rig import UpdateRig
 
 SYNC_THREAD = TARGET_THREAD + 2

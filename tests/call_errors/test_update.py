@@ -6,14 +6,14 @@ import time
 
 import pytest
 
-import fake
-import needs
-import wire
-from client import Tcp
-from expect import SIGNED, check
+from harness import wire
+from harness.host import needs
+from harness.mux import SHORT_MS
+from harness.scripted import fake
+from harness.wire.client import Tcp
+from harness.wire.expect import SIGNED, check
 from injector import (ERRORS, MAIN_THREAD, TARGET_THREAD, WORKER, Call,
                       calls_of, each)
-from mux import SHORT_MS
 from update_rig import SCENARIOS, UpdateRig
 
 N_MAX = 100

@@ -4,14 +4,14 @@ import contextlib
 import os
 import time
 
-import fake
-import wire
-from client import Closed, Tcp, Udp
-from daemon_util import wait_for
-from expect import SIGNED, check
+from harness import wire
+from harness.mux import LONG_DEADLINE, Mux
+from harness.scripted import fake
+from harness.wait import wait_for
+from harness.wire.client import Closed, Tcp, Udp
+from harness.wire.expect import SIGNED, check
+from harness.wire.updates import update
 from injector import REPORTS, WORKER, shared
-from mux import LONG_DEADLINE, Mux
-from target_util import update
 
 TIMEOUT_S = 20.0
 SCENARIOS = {

@@ -7,11 +7,11 @@ import dataclasses
 import math
 from typing import NamedTuple
 
+from harness.real import ZONES
+from harness.scripted.zone import apply_record
+from harness.wire import GOLDEN_KEY, NOERROR, SOA
 from history import Write, stamps_in
-from servers import ZONES
 from updates import is_internal, parse, zone_of
-from wire import GOLDEN_KEY, NOERROR, SOA
-from zone import apply_record
 
 EMPTY = frozenset()
 UPDATE_LIMIT_S = 11  # until a mux has decided an update in any case

@@ -11,12 +11,12 @@ import socket
 import time
 from typing import NamedTuple
 
-import servers
-import wire
+from harness import wire
+from harness.real.kea import dhcid
+from harness.wire import (A, AAAA, DHCID, NOERROR, NXDOMAIN, NXRRSET, PTR,
+                          YXDOMAIN, YXRRSET)
 from updates import (Update, absent, add, delete, delete_one, equals, exists,
                      in_use, not_in_use, zone_of)
-from wire import (A, AAAA, DHCID, NOERROR, NXDOMAIN, NXRRSET, PTR, YXDOMAIN,
-                  YXRRSET)
 
 D2_TRIES, D2_TIMEOUT_S, D2_TRANSACTIONS = 3, 0.5, 32
 # The real D2 has no such limit.
@@ -61,7 +61,7 @@ class Lease(NamedTuple):
 
     @property
     def dhcid(self):
-        return bytes.fromhex(servers.dhcid(self.client, self.fqdn))
+        return bytes.fromhex(dhcid(self.client, self.fqdn))
 
     @property
     def reverse(self):

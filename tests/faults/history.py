@@ -5,8 +5,8 @@ import dataclasses
 import math
 from typing import NamedTuple
 
+from harness.wire import AXFR, CNAME, IN, NOERROR
 from updates import is_internal, parse, read_name
-from wire import AXFR, CNAME, IN, NOERROR
 
 
 @dataclasses.dataclass(eq=False)

@@ -3,9 +3,9 @@
 import random
 from typing import NamedTuple
 
-import servers
-import wire
 from clients import FORWARD_TTL, MODES, Lease, make_update
+from harness import wire
+from harness.real import FORWARD
 from updates import add, delete, delete_one, exists, in_use
 
 SECONDS, PAST_S = 4.0, 0.3
@@ -32,19 +32,19 @@ KINDS = (*dict.fromkeys(sum(FAULTS.values(), ())), "mass deletion",
          "refusal")
 STRATEGIES = "available", "all", "any", "2"
 # In the zone from the start. DHCP clients also want the first two names.
-STATIC = [add(f"h0.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
-          add(f"h{HOSTS - 1}.{servers.FORWARD}", wire.A, bytes([192, 0, 2, 80]),
+STATIC = [add(f"h0.{FORWARD}", wire.TXT, b"\4keep", 60),
+          add(f"h{HOSTS - 1}.{FORWARD}", wire.A, bytes([192, 0, 2, 80]),
               FORWARD_TTL),
-          add(f"static.{servers.FORWARD}", wire.TXT, b"\4keep", 60),
-          add(f"*.{servers.FORWARD}", wire.TXT, b"\4keep", 60)]
+          add(f"static.{FORWARD}", wire.TXT, b"\4keep", 60),
+          add(f"*.{FORWARD}", wire.TXT, b"\4keep", 60)]
 # Only in the schedules that need them: leases from before sync, which clients
 # change during a refill, and more names than one edit by hand may delete.
-OLD, PRINTERS = ([add(f"{label}{i}.{servers.FORWARD}", wire.A,
+OLD, PRINTERS = ([add(f"{label}{i}.{FORWARD}", wire.A,
                       bytes([192, 0, 2, 100 + i]), FORWARD_TTL)
                   for i in range(count)]
                  for label, count in (("old", 24), ("printer", 16)))
 # BIND refuses an address at this name (doc/SERVERS.md 2), but not other types.
-REFUSED_NAME = f"my_printer.{servers.FORWARD}"
+REFUSED_NAME = f"my_printer.{FORWARD}"
 REFUSED = [add(REFUSED_NAME, wire.A, bytes([192, 0, 2, 81]), FORWARD_TTL),
            add(REFUSED_NAME, wire.TXT, b"\4keep", 60)]
 MIXES = [("PowerDNS", "PowerDNS")] * 5 + [
@@ -182,7 +182,7 @@ def draw_round(site, number, day, may_restart):
     fault = Fault(begin, min(begin + rng.uniform(0.05, SECONDS), SECONDS),
                   rng.choice(kinds), scope, subject)
     # Without this, the leases of earlier rounds would keep all names.
-    expired = [delete(f"h{i}.{servers.FORWARD}")
+    expired = [delete(f"h{i}.{FORWARD}")
                for i in rng.sample(range(HOSTS), HOSTS * 3 // 4)]
     jobs = (Job(0, "by_tcp", make_update((), expired)),
             *dhcp_jobs(rng, {}, SECONDS), *plain_jobs(rng, SECONDS),
@@ -245,7 +245,7 @@ def dhcp_jobs(rng, leases, seconds):
     clients claim a name simultaneously."""
     now = 0.0
     while (now := now + rng.expovariate(CHANGES_S)) < seconds:
-        fqdn = f"h{rng.randrange(HOSTS)}.{servers.FORWARD}"
+        fqdn = f"h{rng.randrange(HOSTS)}.{FORWARD}"
         old = leases.pop(fqdn, None)
         new = leases[fqdn] = draw_lease(rng, fqdn)
         if old is None:
@@ -293,7 +293,7 @@ def visitor_jobs(rng, day):
     """Names that come and go, and are not used on another day. Their stamps
     accumulate unless they are purged."""
     for number in rng.sample(range(NAMES_PER_DAY), VISITORS):
-        name = f"visitor{day}-{number}.{servers.FORWARD}"
+        name = f"visitor{day}-{number}.{FORWARD}"
         at = rng.uniform(0, SECONDS / 2)
         yield Job(at, "by_udp", make_update(
             (), [add(name, wire.A, bytes([192, 0, 2, 199]), FORWARD_TTL)]))
@@ -311,7 +311,7 @@ def refused_jobs(rng):
 
 
 def draw_update(rng):
-    host = f"{rng.choice('hs')}{rng.randrange(HOSTS // 4)}.{servers.FORWARD}"
+    host = f"{rng.choice('hs')}{rng.randrange(HOSTS // 4)}.{FORWARD}"
     if rng.random() < 0.15:  # changes nothing, like Ansible's --check
         host = rng.choice([host, rng.choice(STATIC[:-1]).owner])
         return make_update([rng.choice([in_use(host), exists(host, wire.A)])],

@@ -16,11 +16,11 @@ import dns.rcode
 import dns.rdata
 
 import checker
-import status_check
 import updates
-import wire
 import world
 from clients import D2, Lease, Plain, make_update
+from harness import wire
+from harness.mux import status_check
 from plan import PHASE_STEPS, REFUSED_NAME
 from world import TIMEOUT_S
 

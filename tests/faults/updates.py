@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Builds, parses and prints updates. For their effect, see zone.py."""
+"""Builds, parses and prints updates. For their effect, see
+harness/scripted/zone.py."""
 import base64
 import functools
 import hashlib
@@ -9,10 +10,10 @@ from typing import NamedTuple
 import dns.rdata
 import dns.rdatatype
 
-import servers
-import wire
-from wire import ANY, CNAME, IN, NONE
-from zone import ModelRecord, apply_record
+from harness import wire
+from harness.real import ZONES
+from harness.scripted.zone import ModelRecord, apply_record
+from harness.wire import ANY, CNAME, IN, NONE
 
 
 # Prerequisites
@@ -130,7 +131,7 @@ def stamp_name(name):
 
 
 def zone_of(name):
-    return next(zone for zone in servers.ZONES if name.lower().endswith(zone))
+    return next(zone for zone in ZONES if name.lower().endswith(zone))
 
 
 # Parsing; dnspython is too slow for this
@@ -176,7 +177,7 @@ THEN = {IN: "add", ANY: "delete all", NONE: "delete"}
 
 @functools.cache
 def text(rtype, rdata):
-    """Formats type and RDATA like servers.transfer()."""
+    """Formats type and RDATA like harness.real.zones.transfer()."""
     made = dns.rdata.from_wire(IN, rtype, rdata, 0, len(rdata))
     kind, value = dns.rdatatype.to_text(rtype), made.to_text(chunksize=0)
     return f"{kind} {value.lower() if rtype == wire.PTR else value}"

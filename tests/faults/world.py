@@ -18,25 +18,27 @@ import subprocess
 import time
 
 import checker
-import daemon_util
-import mux
-import servers
-import shim
 import updates
-import wire
 from clients import FORWARD_TTL, make_update
+from harness import mux, wait, wire
+from harness.host import shim
+from harness.real import FORWARD, HOST, ZONES, server
+from harness.real.bind import Bind
+from harness.real.keys import key_text, random_key
+from harness.real.knot import Knot
+from harness.real.link import Relay, is_update
+from harness.real.powerdns import PowerDNS
+from harness.wait import wait_for
 from history import History, Loss, Start, Write
 from plan import (EDITS, MAX_SKEW_S, MAX_STEPS, PRINTERS, REFUSED_NAME, SECONDS,
                   WRONG_STEPS)
-from relay import Relay, is_update
-from servers import HOST
 from updates import add, delete
 
 MUX_PORT, SERVER_PORT, PROXY_PORT = 5320, 5400, 5500
 # Only a failing schedule waits this long, however busy the machine is.
 TIMEOUT_S = int(os.environ.get("FAULTS_TIMEOUT_S", 120))
-servers.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
-daemon_util.POLL_S = 0.05
+server.START_TIMEOUT = mux.START_LIMIT = TIMEOUT_S
+wait.POLL_S = 0.05
 TARGET_TIMEOUT_S, DEADLINE_S = 2, 0.4
 # SYNC_KEEP_MS, as in run.sh. The muxes' clocks advance in steps that each
 # make a checkpoint due, and stay within the TSIG fudge of the servers' clock.
@@ -54,10 +56,10 @@ SOAK_ENVIRONMENT = dict(
 SOAK_SETTINGS = dict(max_inflight_updates=128, replay_cache_size=16384)
 # Clients update the first two of these names.
 EDITED_HOSTS = "h1", "h11", "static", "manual"
-CLIENT_KEY = servers.random_key("client.example.")
-MUX_KEY = servers.random_key("mux.example.")
-OTHER_KEY = servers.random_key("other.example.")
-OTHER_SECRET = servers.random_key(MUX_KEY.name)
+CLIENT_KEY = random_key("client.example.")
+MUX_KEY = random_key("mux.example.")
+OTHER_KEY = random_key("other.example.")
+OTHER_SECRET = random_key(MUX_KEY.name)
 
 
 def prepare(directory):
@@ -92,8 +94,8 @@ class Clock:
         self.shim.wall_s = offset_s
 
 
-class SmallPowerDNS(servers.PowerDNS):
-    TEMPLATE = servers.PowerDNS.TEMPLATE + """\
+class SmallPowerDNS(PowerDNS):
+    TEMPLATE = PowerDNS.TEMPLATE + """\
 zone-cache-refresh-interval=0
 domain-metadata-cache-ttl=0
 gsqlite3-pragma-synchronous=0
@@ -111,10 +113,10 @@ max-packet-cache-entries=1024
             db.execute("DELETE FROM tsigkeys")
             db.executemany("INSERT INTO tsigkeys (name, algorithm, secret)"
                            " VALUES (:name, :algorithm, :secret)",
-                           map(servers.key_text, self.keys + self.known_keys))
+                           map(key_text, self.keys + self.known_keys))
             db.execute("UPDATE domainmetadata SET content = :name",
-                       servers.key_text(self.keys[0]))
-            for row, zone in enumerate(servers.ZONES, 1):
+                       key_text(self.keys[0]))
+            for row, zone in enumerate(ZONES, 1):
                 name = zone[:-1] if zone in self.zones else f"{zone}invalid"
                 db.execute("UPDATE domains SET name = ? WHERE id = ?",
                            (name, row))
@@ -123,8 +125,8 @@ max-packet-cache-entries=1024
                            (zone not in self.zones, row))
 
 
-SERVER_CLASSES = {"PowerDNS": SmallPowerDNS, "Knot": servers.Knot,
-                  "Bind": servers.Bind}
+SERVER_CLASSES = {"PowerDNS": SmallPowerDNS, "Knot": Knot,
+                  "Bind": Bind}
 
 
 class Proxy(Relay):
@@ -236,7 +238,7 @@ class Target:
 
     async def edit(self, records, may_spread=True):
         await until(self.is_idle)
-        has_right = checker.has_right(self._transfer(), servers.FORWARD)
+        has_right = checker.has_right(self._transfer(), FORWARD)
         write = self.send(records)
         write.has_right = has_right and may_spread
         if write.rcode == wire.NOERROR:  # BIND refuses REFUSED_NAME
@@ -256,7 +258,7 @@ class Target:
     async def contents(self):
         """{name: {record: TTL}}, without SOA and NS."""
         return await asyncio.to_thread(
-            daemon_util.wait_for, self._transfer,
+            wait_for, self._transfer,
             f"no transfer from {self.name}", TIMEOUT_S)
 
     def _transfer(self):
@@ -295,7 +297,7 @@ class MuxHost:
             listen_tcp="%s:%d" % self.address,
             require_confirmation=(
                 int(strategy) if strategy.isdigit() else strategy),
-            sync_zones=list(servers.ZONES), workers=world.plan.workers,
+            sync_zones=list(ZONES), workers=world.plan.workers,
             client_deadline_ms=int(DEADLINE_S * 1000),
             control_socket=f"{self.path}.sock", state_dir=self.path)
         if (source := world.plan.edit_source) is not None:
@@ -429,7 +431,7 @@ def updates_off(world, target):
 
 
 def no_zone(world, target):
-    return misconfigured(target, zones=world.rng.sample(servers.ZONES, 2))
+    return misconfigured(target, zones=world.rng.sample(ZONES, 2))
 
 
 async def replace_disk(target, files):
@@ -465,7 +467,7 @@ async def slow_refill(world, target):
 @contextlib.asynccontextmanager
 async def marker_lost(world, target):
     await until(target.is_idle)
-    target.delete_metadata(world.rng.choice([servers.ZONES, [servers.FORWARD]]),
+    target.delete_metadata(world.rng.choice([ZONES, [FORWARD]]),
                            with_stamps=world.rng.random() < 0.7)
     yield
 
@@ -476,7 +478,7 @@ async def old_zone_file(world, target):
     await replace_disk(target, target.files)
     yield
     await target.boot()
-    target.delete_metadata(servers.ZONES)
+    target.delete_metadata(ZONES)
     target.connect(True)
 
 
@@ -491,7 +493,7 @@ async def new(world, target):
 async def edited(world, target):
     rng = world.rng
     name = rng.choice([
-        *(f"{host}.{servers.FORWARD}" for host in EDITED_HOSTS),
+        *(f"{host}.{FORWARD}" for host in EDITED_HOSTS),
         *[REFUSED_NAME] * world.plan.has_refusal])
     record = rng.choice([
         add(name, wire.TXT, b"\11by hand %d" % rng.randrange(10), 60),
@@ -585,7 +587,7 @@ async def all_markers_lost(world, _):
             await locks.enter_async_context(world.locks[target])
         await until(lambda: all(map(Target.is_idle, world.targets)))
         for target in world.targets:
-            target.delete_metadata(servers.ZONES)
+            target.delete_metadata(ZONES)
     yield
 
 

@@ -4,13 +4,13 @@
     python3 -I tests/harness/launch.py SCRIPT [argument ...]
 
 Scripts may run as root, so -I keeps the current directory and PYTHONPATH out of
-the module search path. This adds the script's directory and the harness."""
+the module search path. This adds the script's directory and tests/."""
 import pathlib
 import runpy
 import sys
 
 del sys.argv[0]
-HARNESS = pathlib.Path(__file__).resolve().parent
+TESTS = pathlib.Path(__file__).resolve().parents[1]
 SCRIPT = pathlib.Path(sys.argv[0]).resolve()
-sys.path[:0] = [str(SCRIPT.parent), str(HARNESS)]
+sys.path[:0] = [str(SCRIPT.parent), str(TESTS)]
 runpy.run_path(str(SCRIPT), run_name="__main__")

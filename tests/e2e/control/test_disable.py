@@ -5,9 +5,10 @@ import re
 
 import pytest
 
-import fake
-from daemon_util import assert_responds, wait_for
-from target_util import update
+from harness.scripted import fake
+from harness.wait import wait_for
+from harness.wire.expect import assert_responds
+from harness.wire.updates import update
 
 pytestmark = pytest.mark.asan
 

@@ -2,7 +2,8 @@
 """The command and the setting that change the log level."""
 import pytest
 
-from daemon_util import assert_responds, wait_for
+from harness.wait import wait_for
+from harness.wire.expect import assert_responds
 
 pytestmark = pytest.mark.asan
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """The status says which client key can update which zone, and why a key fails:
-see harness/status_check.py."""
+see harness/mux/status_check.py."""
 import contextlib
 import json
 import random
@@ -11,14 +11,18 @@ import dns.tsig
 import dns.update
 import pytest
 
-import status_check
-import wire
-from servers import (FORWARD, HOST, REVERSE4, ExportedKeaD2, free_port,
-                     random_key)
-from status_util import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status, output,
-                         report, start_with_zones, wait_down)
-from sync_rig import (CHILD, CLIENT_KEY, KINDS, QUICK_START, claim, eventually,
-                      reconfigure, renew)
+from harness import wire
+from harness.host.namespace import free_port
+from harness.mux import status_check
+from harness.real import CHILD, FORWARD, HOST, REVERSE4
+from harness.real.kea import ExportedKeaD2, claim, renew
+from harness.real.keys import CLIENT_KEY, random_key
+from harness.real.kinds import KINDS
+from harness.real.rig import QUICK_START
+from harness.real.server import reconfigure
+from harness.real.status import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status,
+                                 output, report, start_with_zones, wait_down)
+from harness.wait import eventually
 
 KEY_FAULT_S = 15 * 60
 

@@ -2,9 +2,10 @@
 """The status of updates that a real server has missed outside sync_zones."""
 import re
 
-from servers import FORWARD, REVERSE4
-from status_util import output, report
-from sync_rig import claim, eventually
+from harness.real import FORWARD, REVERSE4
+from harness.real.kea import claim
+from harness.real.status import output, report
+from harness.wait import eventually
 
 
 def test_update_missed_outside_sync_zones_is_shown(rig):

@@ -1,19 +1,26 @@
 # SPDX-License-Identifier: ISC
 """The status after the outages and faults of real servers: see
-harness/status_check.py."""
+harness/mux/status_check.py."""
 import datetime
 import re
 import time
 
 import pytest
 
-import mux
-from guide import explained
-from servers import FORWARD, random_key, with_dnsproxy
-from status_util import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status, report,
-                         wait_down)
-from sync_rig import (KINDS, QUICK_START, Daemon, claim, data, eventually,
-                      reconfigure, renew, serial, stamps)
+from harness import mux
+from harness.guides.guide import explained
+from harness.real import FORWARD
+from harness.real.bookkeeping import stamps
+from harness.real.kea import claim, renew
+from harness.real.keys import random_key
+from harness.real.kinds import KINDS
+from harness.real.knot import with_dnsproxy
+from harness.real.rig import QUICK_START, Daemon
+from harness.real.server import reconfigure
+from harness.real.status import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status,
+                                 report, wait_down)
+from harness.real.zones import data, serial
+from harness.wait import eventually
 
 
 def logged_at(match):

@@ -4,10 +4,13 @@ import re
 
 import pytest
 
-from servers import FORWARD, REVERSE4
-from status_util import (STATUS_ZONES, check_status, output, report,
-                         start_with_zones)
-from sync_rig import QUICK_START, Daemon, eventually, leases, reconfigure
+from harness.real import FORWARD, REVERSE4
+from harness.real.kea import leases
+from harness.real.rig import QUICK_START, Daemon
+from harness.real.server import reconfigure
+from harness.real.status import (STATUS_ZONES, check_status, output, report,
+                                 start_with_zones)
+from harness.wait import eventually
 
 
 def test_edit_source_is_shown(rig, tmp_path):

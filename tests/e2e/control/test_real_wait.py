@@ -2,10 +2,14 @@
 """ddns-muxctl wait, with real servers."""
 import pytest
 
-import mux
-from servers import FORWARD, REVERSE4
-from status_util import check_status, output
-from sync_rig import QUICK_START, STATIC, claim, eventually, reconfigure
+from harness import mux
+from harness.real import FORWARD, REVERSE4
+from harness.real.kea import claim
+from harness.real.rig import QUICK_START
+from harness.real.server import reconfigure
+from harness.real.status import check_status, output
+from harness.real.zones import STATIC
+from harness.wait import eventually
 
 
 @pytest.mark.parametrize("zones", [[FORWARD], []], ids=["synced", "plain"])

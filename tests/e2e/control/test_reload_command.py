@@ -3,8 +3,8 @@
 ../parent/test_reload.py."""
 import pytest
 
-from daemon_util import assert_responds
-from mux import muxctl
+from harness.mux import muxctl
+from harness.wire.expect import assert_responds
 
 pytestmark = pytest.mark.asan
 

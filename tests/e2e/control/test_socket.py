@@ -12,13 +12,15 @@ import tempfile
 
 import pytest
 
-import mux
-import needs
-from client import TIMEOUT_S
-from control_client import (REQUEST_SIZE, connect, ctl_json, encode_command,
-                            read_response, refused_waits)
-from daemon_util import assert_responds
-from mux import muxctl, run
+from harness import mux
+from harness.host import needs
+from harness.host.files import write_secret
+from harness.mux import muxctl, run
+from harness.mux.control_client import (REQUEST_SIZE, connect, ctl_json,
+                                        encode_command, read_response,
+                                        refused_waits)
+from harness.wait import TIMEOUT_S
+from harness.wire.expect import assert_responds
 
 pytestmark = pytest.mark.asan
 NOBODY = 65534
@@ -90,7 +92,7 @@ def test_stale_socket_is_replaced(start, targets, tmp_path):
 def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
     """Neither another daemon's socket nor a regular file is removed."""
     daemon, one, _ = controlled()
-    other = mux.write_secret(tmp_path / "other.conf", mux.config_text(
+    other = write_secret(tmp_path / "other.conf", mux.config_text(
         [one], control_socket=str(daemon.socket)))
     done = run("-d", "-f", str(other))
     assert done.returncode == 1
@@ -99,7 +101,7 @@ def test_socket_path_in_use_is_not_replaced(controlled, tmp_path):
     daemon.ctl("status")
     file = tmp_path / "file"
     file.write_text("precious")
-    mux.write_secret(other, mux.config_text([one], control_socket=str(file)))
+    write_secret(other, mux.config_text([one], control_socket=str(file)))
     assert run("-d", "-f", str(other)).returncode == 1
     assert file.read_text() == "precious"
 

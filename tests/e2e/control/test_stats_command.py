@@ -2,9 +2,11 @@
 """ddns-muxctl stats. For the values of the counters, see ../stats."""
 import pytest
 
-import wire
-from control_client import add_address, ctl_json
-from daemon_util import assert_responds, wait_for
+from harness import wire
+from harness.mux.control_client import ctl_json
+from harness.scripted.sync import add_address
+from harness.wait import wait_for
+from harness.wire.expect import assert_responds
 
 pytestmark = pytest.mark.asan
 

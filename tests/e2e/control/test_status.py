@@ -6,12 +6,14 @@ import re
 
 import pytest
 
-import fake
-import wire
-from control_client import add_address, zone_status
-from daemon_util import assert_responds, wait_for
-from servers import send_update
-from wire import ZONE
+from harness import wire
+from harness.mux.control_client import zone_status
+from harness.real.messages import send_update
+from harness.scripted import fake
+from harness.scripted.sync import add_address
+from harness.wait import wait_for
+from harness.wire import ZONE
+from harness.wire.expect import assert_responds
 
 pytestmark = pytest.mark.asan
 

@@ -4,11 +4,12 @@ import subprocess
 
 import pytest
 
-import fake
-import mux
-from client import TIMEOUT_S
-from control_client import add_address, refused_waits, zone_status
-from daemon_util import wait_for
+from harness import mux
+from harness.host.namespace import free_port
+from harness.mux.control_client import refused_waits, zone_status
+from harness.scripted import fake
+from harness.scripted.sync import add_address
+from harness.wait import TIMEOUT_S, wait_for
 
 pytestmark = pytest.mark.asan
 
@@ -34,7 +35,7 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
 def test_wait_blocks_until_targets_are_in_sync(start, targets):
     """Responses received before the wait command do not satisfy it."""
     one, = targets("one")
-    port = fake.free_port()
+    port = free_port()
     daemon = start([one, dict(fake.closed("two").config(),
                               address=f"127.0.0.1:{port}")],
                    control_socket=True)

@@ -14,12 +14,12 @@ import subprocess
 
 import pytest
 
-import guide
-import mux
-from mux import muxctl
-from servers import find_program
+from harness import ROOT, mux
+from harness.guides import guide
+from harness.host.files import find_program, write_secret
+from harness.mux import muxctl
 
-DOC = mux.ROOT / "doc"
+DOC = ROOT / "doc"
 MANUALS = ["ddns-mux.8", "ddns-mux.conf.5", "ddns-muxctl.8"]
 SECRET = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
 each_manual = pytest.mark.parametrize("manual", MANUALS)
@@ -99,7 +99,7 @@ def messages():
     """Yields the string literals in src/ that are one line of prose."""
     literal = r'"((?:\\.|[^"\\\n])*)"'
     token = rf"(?s)/\*.*?\*/|'\\?.'|((?:{literal}[\s\\]*)+)"
-    for path in (mux.ROOT / "src").rglob("*.[ch]"):
+    for path in (ROOT / "src").rglob("*.[ch]"):
         for adjacent, _ in re.findall(token, path.read_text()):
             text = "".join(re.findall(literal, adjacent)).removesuffix(r"\n")
             if r"\n" not in text:
@@ -164,8 +164,8 @@ class ParserRun:
     def __init__(self, directory, values):
         self.by_line, self.lines = {}, []
         self.add("top", values)
-        path = mux.write_secret(directory / "asked.conf",
-                                "\n".join(self.lines) + "\n")
+        path = write_secret(directory / "asked.conf",
+                            "\n".join(self.lines) + "\n")
         done = run(mux.BINARY, "-nv", "-f", str(path))
         self.printed = by_group(done.stdout)
         self.diagnostics = re.findall(r"^.*?(?::(\d+))?: (.*)$", done.stderr,
@@ -206,7 +206,7 @@ def minimal_config(key, value, listen):
 def fixture_parser(tmp_path_factory):
     """Returns {(group, setting): Setting} for all settings of the parser."""
     directory = tmp_path_factory.mktemp("asked")
-    mux.write_secret(directory / "a.key", SECRET)
+    write_secret(directory / "a.key", SECRET)
     found = defaults(directory)
     same = functools.partial(dict.fromkeys, found)
 
@@ -366,7 +366,7 @@ def test_all_algorithms_are_documented(tmp_path, items):
 def test_manual_examples_are_valid(tmp_path, items, parser):
     """Each example is accepted and differs from the default."""
     for name in ("pdns1.key", "pdns2.key", "kea.key", "kea-ddns-key.key"):
-        mux.write_secret(tmp_path / name, SECRET)
+        write_secret(tmp_path / name, SECRET)
     for item in items:
         assert item.example[0].startswith(f"{item.name} = "), item.name
     top = "\n".join(line for item in items if item.groups == ["top"]
@@ -386,7 +386,7 @@ def test_manual_examples_are_valid(tmp_path, items, parser):
 
 
 def assert_accepted(directory, text, parser):
-    path = mux.write_secret(directory / "example.conf", text)
+    path = write_secret(directory / "example.conf", text)
     done = run(mux.BINARY, "-nv", "-f", str(path))
     assert done.returncode == 0, done.stderr + text
     given = re.findall(r"^ *(\w+) = ", text, re.MULTILINE)
@@ -400,7 +400,7 @@ def assert_accepted(directory, text, parser):
 
 def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
     """Each commented-out setting shows its default."""
-    file = mux.ROOT / "conf" / "ddns-mux.conf.example"
+    file = ROOT / "conf" / "ddns-mux.conf.example"
     original = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
                       file.read_text(encoding="ascii"))
     whole = re.sub(r"^(\t*)#(\w+ = .*;)$", r"\1\2", original,
@@ -408,7 +408,7 @@ def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
     assert set(parser) - set(by_group(whole)) == {("tsig", "key_file")}
     both = []
     for text in (original, re.sub(r"\n\t*key_file = .*", "", whole)):
-        path = mux.write_secret(tmp_path / "example.conf", text)
+        path = write_secret(tmp_path / "example.conf", text)
         both.append(run(mux.BINARY, "-nv", "-f", str(path)))
         assert (both[-1].returncode, both[-1].stderr) == (0, "")
     assert both[0].stdout == both[1].stdout

@@ -9,20 +9,23 @@ import subprocess
 
 import pytest
 
-import guide
-import mux
-import needs
-from daemon_util import wait_for
-from guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH, GuideSite,
-                        follows, holds, merged_into_kea, metadata, set_up)
-from hosts import LIMIT
-from namespace import free_port
-from servers import (FORWARD, HOST, PowerDNS, send_update, transfer,
-                     zone_at_start)
-from site_check import check_site
-from sync_rig import eventually
-from systemd_host import BootedHost
-from wire import Key
+from harness import ROOT, mux
+from harness.guides import guide
+from harness.guides.guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH,
+                                       GuideSite, follows, holds,
+                                       merged_into_kea, metadata, set_up)
+from harness.guides.hosts import LIMIT
+from harness.guides.site_check import check_site
+from harness.guides.systemd_host import BootedHost
+from harness.host import needs
+from harness.host.namespace import free_port
+from harness.host.process import Log
+from harness.real import FORWARD, HOST
+from harness.real.messages import send_update
+from harness.real.powerdns import PowerDNS
+from harness.real.zones import transfer, zone_at_start
+from harness.wait import eventually, wait_for
+from harness.wire import Key
 
 WITH_SYNC = guide.figure("README 0", "incoming_tsig")
 CONFIGURATION = re.sub(r".*# sync\n", "", WITH_SYNC)
@@ -193,7 +196,7 @@ def run_in_foreground(kea):
     kea.run("ddns-mux -n")
     with subprocess.Popen(kea.enter("ddns-mux", "-d", "-p", "/run/trial.pid"),
                           stderr=subprocess.PIPE) as process:
-        log = mux.Log(process.stderr)
+        log = Log(process.stderr)
         try:
             log.wait("notice: ready", LIMIT)
             kea.run("kill -HUP $(cat /run/trial.pid)")
@@ -219,7 +222,7 @@ def obtain_lease(site):
 def run_every_command(kea):
     """Except init and leases, which the test has already run."""
     listed = re.findall(r'(?m)^    {"([a-z-]+)",', (
-        mux.ROOT / "src/muxctl/muxctl.c").read_text())
+        ROOT / "src/muxctl/muxctl.c").read_text())
     assert set(listed) - {c.split()[0] for c in COMMANDS} == {
         "init", "leases", "unmark"}
     for command in COMMANDS:

@@ -12,13 +12,13 @@ import dns.dnssec
 import dns.rdata
 import pytest
 
-import guide
-import hosts
-from adopting_steps import (KSK_FLAGS, BindSigning, InlineBindSigning,
-                            KnotSigning, PowerDnsSigning)
-from guide_site import compare, follows
-from lived_in import NS1, NS2, NS3, SECRETS
-from sync_rig import eventually
+from harness.guides import guide, hosts
+from harness.guides.adopting_steps import (KSK_FLAGS, BindSigning,
+                                           InlineBindSigning, KnotSigning,
+                                           PowerDnsSigning)
+from harness.guides.guide_site import compare, follows
+from harness.guides.lived_in import NS1, NS2, NS3, SECRETS
+from harness.wait import eventually
 
 SECTION = "MAINTENANCE 2.6"
 SERVERS = ("ns1", "ns2")

@@ -7,11 +7,14 @@ import time
 import dns.tsig
 import pytest
 
-from client import TIMEOUT_S, framed
-from relay import is_update
-from servers import FORWARD, HOST, random_key
-from sync_rig import (CHILD, CLIENT_KEY, KEY, claim, eventually, lookup, stamp,
-                      stamp_owner, values)
+from harness.real import CHILD, FORWARD, HOST
+from harness.real.bookkeeping import stamp, stamp_owner
+from harness.real.kea import claim
+from harness.real.keys import CLIENT_KEY, KEY, random_key
+from harness.real.link import is_update
+from harness.real.messages import lookup, values
+from harness.wait import TIMEOUT_S, eventually
+from harness.wire.client import framed
 
 
 def addresses(server, name):

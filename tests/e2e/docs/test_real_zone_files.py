@@ -8,11 +8,11 @@ import signal
 
 import pytest
 
-from adopting_steps import (BindSigning, InlineBindSigning, KnotSigning,
-                            PowerDnsSigning, owners)
-from guide_site import EMPTY_ZONE, compare, follows, holds
-from lived_in import NS1, NS2, PRIMARY, ROLE_RECORDS, records_at
-from sync_rig import eventually
+from harness.guides.adopting_steps import (BindSigning, InlineBindSigning,
+                                           KnotSigning, PowerDnsSigning, owners)
+from harness.guides.guide_site import EMPTY_ZONE, compare, follows, holds
+from harness.guides.lived_in import NS1, NS2, PRIMARY, ROLE_RECORDS, records_at
+from harness.wait import eventually
 
 BIND_FILE = "/var/lib/bind/example.org.zone"
 KNOT_FILE = "/var/lib/knot/example.org.zone"

@@ -7,16 +7,15 @@ import types
 
 import pytest
 
-import cases
-import fake
-import needs
-import wire
-from client import Closed, framed
-from expect import BARE, SIGNED, TSIG_ERROR, check, check_all
-from fake import Gate, by_owner
-from mux import ENDLESS_MS, NO_DEADLINE, Mux
-from wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
-                  address, golden, message, sign)
+from harness import wire
+from harness.host import needs
+from harness.mux import ENDLESS_MS, NO_DEADLINE, Mux
+from harness.scripted import cases, fake
+from harness.scripted.fake import Gate, by_owner
+from harness.wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
+                          address, golden, message, sign)
+from harness.wire.client import Closed, framed
+from harness.wire.expect import BARE, SIGNED, TSIG_ERROR, check, check_all
 
 pytestmark = [pytest.mark.asan, pytest.mark.bsd_sandbox, pytest.mark.protocol]
 PER_SOURCE, TOTAL, IN_FLIGHT = 10, 100, 16

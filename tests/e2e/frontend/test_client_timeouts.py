@@ -4,9 +4,11 @@ import contextlib
 import select
 import time
 
-from client import TIMEOUT_S, Tcp, framed, remaining
-from daemon_util import assert_responds, wait_for_counters
-from wire import golden, sign
+from harness.mux.stats import wait_for_counters
+from harness.wait import TIMEOUT_S, remaining
+from harness.wire import golden, sign
+from harness.wire.client import Tcp, framed
+from harness.wire.expect import assert_responds
 
 # The cases are slow, so they run concurrently, one connection each.
 

@@ -5,12 +5,12 @@ import time
 
 import pytest
 
-import cases
-import wire
-from expect import BARE, SIGNED, TSIG_ERROR, check
-from wire import (ANY, BADKEY, BADSIG, BADTIME, BADTRUNC, CH, FORMERR,
-                  GOLDEN_KEY, IN, NOTAUTH, NOTIMP, REFUSED, address, golden,
-                  message, opt, rr, sign)
+from harness import wire
+from harness.scripted import cases, fake
+from harness.wire import (ANY, BADKEY, BADSIG, BADTIME, BADTRUNC, CH, FORMERR,
+                          GOLDEN_KEY, IN, NOTAUTH, NOTIMP, REFUSED, address,
+                          golden, message, opt, rr, sign)
+from harness.wire.expect import BARE, SIGNED, TSIG_ERROR, check
 
 pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
 KEYS = cases.algorithm_keys()
@@ -320,7 +320,7 @@ def test_edns_is_validated_and_not_forwarded(env, case):
 
 
 def test_response_has_opt_when_all_targets_are_down(start, stack):
-    target = stack.enter_context(cases.fake.closed("one"))
+    target = stack.enter_context(fake.closed("one"))
     daemon = start([target], unconfirmed="servfail")
     request = with_opt()()
     with daemon.udp_client() as client:

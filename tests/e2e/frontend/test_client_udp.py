@@ -7,13 +7,13 @@ import struct
 
 import pytest
 
-import cases
-import needs
-import wire
-from expect import BARE, DROP, SIGNED, TSIG_ERROR, check
-from wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP, NOTZONE,
-                  OPAQUE, PTR, REFUSED, SOA, SRV, TXT, address, golden, message,
-                  question, rr, sign)
+from harness import wire
+from harness.host import needs
+from harness.scripted import cases
+from harness.wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP,
+                          NOTZONE, OPAQUE, PTR, REFUSED, SOA, SRV, TXT, address,
+                          golden, message, question, rr, sign)
+from harness.wire.expect import BARE, DROP, SIGNED, TSIG_ERROR, check
 
 pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
 H1 = "h1." + wire.ZONE

@@ -12,17 +12,20 @@ import time
 
 import pytest
 
-import cases
-import needs
-import wire
-from authority import ZoneServer
-from client import TIMEOUT_S, Closed, framed, remaining
-from daemon_util import memory_kb, wait_for, wait_for_counters
-from expect import SIGNED, TSIG_ERROR, check
-from fake import healthy
-from mux import NO_DEADLINE, SHORT_MS
-from target_util import update
-from wire import ANY, BADSIG, NOERROR, address, golden, message, rr, sign
+from harness import wire
+from harness.host import needs
+from harness.host.process import memory_kb
+from harness.mux import NO_DEADLINE, SHORT_MS
+from harness.mux.stats import wait_for_counters
+from harness.scripted import cases
+from harness.scripted.authority import ZoneServer
+from harness.scripted.fake import healthy
+from harness.wait import TIMEOUT_S, remaining, wait_for
+from harness.wire import (ANY, BADSIG, NOERROR, address, golden, message, rr,
+                          sign)
+from harness.wire.client import Closed, framed
+from harness.wire.expect import SIGNED, TSIG_ERROR, check
+from harness.wire.updates import update
 
 TIMES = int(os.environ.get("FLOOD", "1"))
 BURST = 100  # datagrams that fit any listener's buffer

@@ -2,9 +2,9 @@
 """The names and types that a client key may change."""
 import pytest
 
-import wire
-from expect import SIGNED, check
-from wire import ANY, REFUSED, ZONE, address, golden, rr, sign
+from harness import wire
+from harness.wire import ANY, REFUSED, ZONE, address, golden, rr, sign
+from harness.wire.expect import SIGNED, check
 
 pytestmark = pytest.mark.protocol
 LUA, NS, TXT = 65402, 2, 16

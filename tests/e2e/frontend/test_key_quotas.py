@@ -3,14 +3,15 @@
 requests of a greedy key, and responds to those of the others."""
 import pytest
 
-import wire
-from client import Closed
-from daemon_util import wait_for, wait_for_counters
-from expect import SIGNED, check
-from fake import Gate, by_owner, ok
-from mux import ENDLESS_MS, NO_DEADLINE
-from wire import (GOLDEN_KEY, REFUSED, ZONE, address, message, question, rr,
-                  sign)
+from harness import wire
+from harness.mux import ENDLESS_MS, NO_DEADLINE
+from harness.mux.stats import wait_for_counters
+from harness.scripted.fake import Gate, by_owner, ok
+from harness.wait import wait_for
+from harness.wire import (GOLDEN_KEY, REFUSED, ZONE, address, message, question,
+                          rr, sign)
+from harness.wire.client import Closed
+from harness.wire.expect import SIGNED, check
 
 GREEDY, SECOND = (wire.Key(name, bytes(32)) for name in ("greedy.", "second."))
 

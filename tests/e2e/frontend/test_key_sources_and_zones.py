@@ -2,10 +2,10 @@
 """The settings "sources" and "zones" of a client key, over UDP."""
 import pytest
 
-import cases
-import wire
-from expect import BARE, SIGNED, check
-from wire import NOTAUTH, REFUSED, golden, message, sign
+from harness import wire
+from harness.scripted import cases
+from harness.wire import NOTAUTH, REFUSED, golden, message, sign
+from harness.wire.expect import BARE, SIGNED, check
 
 pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
 

@@ -4,9 +4,9 @@ the default settings."""
 import dns.rcode
 import pytest
 
-from key_cases import ACME_KEY, ACME_NAMES, FOREIGN, KEA_KEY
-from servers import FORWARD, random_key, send_update
-from sync_rig import lookup
+from harness.real import FOREIGN, FORWARD
+from harness.real.keys import ACME_KEY, ACME_NAMES, KEA_KEY, random_key
+from harness.real.messages import lookup, send_update
 
 
 @pytest.mark.parametrize("kind", ["lmdb", "knot"])

@@ -4,9 +4,11 @@ import itertools
 
 import pytest
 
-from mux import NO_DEADLINE
-from servers import FORWARD
-from sync_rig import CLIENT_KEY, KINDS, claim, dhcid_text, release, renew
+from harness.mux import NO_DEADLINE
+from harness.real import FORWARD
+from harness.real.kea import claim, dhcid_text, release, renew
+from harness.real.keys import CLIENT_KEY
+from harness.real.kinds import KINDS
 
 
 def attacks_on(name):

@@ -7,13 +7,14 @@ import time
 
 import pytest
 
-import wire
-from daemon_util import wait_for
-from expect import SIGNED, TSIG_ERROR, check
-from fake import Gate, drop, ok
-from mux import NO_DEADLINE, SHORT_MS
-from target_util import update, wait_up
-from wire import NOTAUTH, golden, parse, sign
+from harness import wire
+from harness.mux import NO_DEADLINE, SHORT_MS
+from harness.scripted.fake import Gate, drop, ok
+from harness.scripted.forwarding import wait_up
+from harness.wait import wait_for
+from harness.wire import NOTAUTH, golden, parse, sign
+from harness.wire.expect import SIGNED, TSIG_ERROR, check
+from harness.wire.updates import update
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.protocol]
 # Enough requests that several workers are likely to receive one.

@@ -4,9 +4,9 @@ import dataclasses
 
 import pytest
 
-import wire
-from expect import SIGNED, check
-from wire import golden, sign
+from harness import wire
+from harness.wire import golden, sign
+from harness.wire.expect import SIGNED, check
 
 pytestmark = pytest.mark.protocol
 CERTBOT = wire.Key("certbot.example.", b"C" * 32)

@@ -19,14 +19,12 @@ import dns.message
 import dns.update
 import pytest
 
-import generator
-import known_differences
-import mux
-import oracle
-import wire
-from generator import NOW
-from known_differences import DIFFERENCES, HALF_ZONES, MAX_FUDGE, SERVED_ZONES
-from wire import A, HALF_KEY, rr
+from harness import mux, wire
+from harness.host.files import write_secret
+from harness.wire import A, HALF_KEY, generator, known_differences, oracle, rr
+from harness.wire.generator import NOW
+from harness.wire.known_differences import (DIFFERENCES, HALF_ZONES, MAX_FUDGE,
+                                            SERVED_ZONES)
 
 pytestmark = pytest.mark.xdist_group("differential")
 
@@ -69,7 +67,7 @@ def configuration():
 
 
 def run_mux(directory, messages):
-    file = mux.write_secret(directory / "verify_tool.conf", configuration())
+    file = write_secret(directory / "verify_tool.conf", configuration())
     done = subprocess.run(
         [verify_tool(), file, str(NOW)], check=True, timeout=120,
         input=b"".join(struct.pack(">H", len(m)) + m for m in messages),

@@ -18,16 +18,21 @@ import dns.tsig
 import dns.zone
 import pytest
 
-import guide
-import needs
-from daemon_util import wait_for
-from hosts import DhcpClient
-from mux import muxctl, run, write_secret
-from namespace import free_port, sh
-from servers import (FORWARD, HOST, NAME_SERVER, REVERSE4, Bind, Dnsdist,
-                     Server, Updater, find_program, key_text, random_key,
-                     unconfined)
-from sync_rig import SIGNERS
+from harness.guides import guide
+from harness.guides.hosts import DhcpClient
+from harness.host import needs
+from harness.host.files import find_program, unconfined, write_secret
+from harness.host.namespace import free_port, sh
+from harness.mux import muxctl, run
+from harness.real import FORWARD, HOST, REVERSE4
+from harness.real.bind import Bind
+from harness.real.dnsdist import Dnsdist
+from harness.real.keys import key_text, random_key
+from harness.real.kinds import SIGNERS
+from harness.real.nsupdate import Updater
+from harness.real.server import Server
+from harness.real.zones import NAME_SERVER
+from harness.wait import wait_for
 
 needs_traefik = pytest.mark.skipif(not shutil.which("traefik"),
                                    reason="no Traefik: Debian has none")

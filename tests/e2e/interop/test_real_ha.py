@@ -12,12 +12,15 @@ import time
 
 import pytest
 
-import guide
-import mux
-from daemon_util import wait_for
-from guide_site import EXISTING_DHCP, merged_into_kea, with_local_hooks
-from hosts import LIMIT, DhcpClient, Host, Network
-from servers import FORWARD, POWERDNS_SCHEMA, REVERSE4, key_text, random_key
+from harness import mux
+from harness.guides import guide
+from harness.guides.guide_site import (EXISTING_DHCP, merged_into_kea,
+                                       with_local_hooks)
+from harness.guides.hosts import LIMIT, DhcpClient, Host, Network
+from harness.real import FORWARD, REVERSE4
+from harness.real.keys import key_text, random_key
+from harness.real.powerdns import SQLITE_SCHEMA
+from harness.wait import wait_for
 
 ADDRESSES = {"kea": "192.0.2.10", "kea-2": "192.0.2.11"}
 ZONES = (FORWARD, REVERSE4)
@@ -36,7 +39,7 @@ allow-dnsupdate-from=192.0.2.0/24
 """
 PDNS_INSTALL = f"""set -e
 rm -f {DATABASE}*
-sqlite3 {DATABASE} <{POWERDNS_SCHEMA}
+sqlite3 {DATABASE} <{SQLITE_SCHEMA}
 pdnsutil import-tsig-key {" ".join(key_text(MUX_KEY).values())}
 for zone in {" ".join(ZONES)}; do
     pdnsutil create-zone $zone ns.example.net

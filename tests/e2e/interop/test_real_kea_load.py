@@ -10,13 +10,14 @@ import threading
 
 import pytest
 
-import wire
-from daemon_util import wait_for
-from fake import drop
-from key_cases import ACME_KEY, ACME_NAMES, FOREIGN, KEA_KEY
-from mux import ENDLESS_MS, NO_DEADLINE
-from relay import Link
-from servers import FORWARD, REVERSE4, KeaD2, name_change
+from harness import wire
+from harness.mux import ENDLESS_MS, NO_DEADLINE
+from harness.real import FOREIGN, FORWARD, REVERSE4
+from harness.real.kea import KeaD2, name_change
+from harness.real.keys import ACME_KEY, ACME_NAMES, KEA_KEY
+from harness.real.link import Link
+from harness.scripted.fake import drop
+from harness.wait import wait_for
 
 KEA_TIMEOUT_MS = 500  # the default of kea-dhcp-ddns
 LEASES, BURST = 12, 30

@@ -12,14 +12,19 @@ import time
 
 import pytest
 
-import mux
-from daemon_util import wait_for
-from kea_records import lease
-from key_cases import KEA_KEY
-from relay import Link
-from servers import (FORWARD, HOST, ExportedKeaD2, KeaD2, Knot, dhcid,
-                     free_port, name_change, random_key, send_update)
-from sync_rig import KEY, CachingPowerDNS, RndcBind, data, eventually
+from harness import mux
+from harness.host.namespace import free_port
+from harness.real import FORWARD, HOST
+from harness.real.bind import RndcBind
+from harness.real.kea import (ExportedKeaD2, KeaD2, dhcid, lease_records,
+                              name_change)
+from harness.real.keys import KEA_KEY, KEY, random_key
+from harness.real.knot import Knot
+from harness.real.link import Link
+from harness.real.messages import send_update
+from harness.real.powerdns import CachingPowerDNS
+from harness.real.zones import data
+from harness.wait import eventually, wait_for
 
 BRANCH, REVERSE = "example.com.", "10.in-addr.arpa."
 ZONES = [FORWARD, BRANCH, REVERSE]
@@ -136,7 +141,7 @@ class OutageSite:
             found |= set.intersection(*(
                 data(server, zone) for server in self.servers
                 if zone in server.zones and not server.has_exited()))
-        return {one for one in self.sent if not lease(*one) <= found}
+        return {one for one in self.sent if not lease_records(*one) <= found}
 
 
 class DirectKea(KeaD2):

@@ -6,11 +6,10 @@ import subprocess
 
 import pytest
 
-import fake
-import mux
-import wire
-from mux import muxctl
-from servers import find_program
+from harness import wire
+from harness.host.files import find_program, write_secret
+from harness.mux import muxctl
+from harness.scripted import fake
 
 SECRET_SIZES = {"hmac-sha256": 32, "hmac-sha384": 48, "hmac-sha512": 64,
                 "hmac-sha224": 28}
@@ -29,8 +28,8 @@ class GeneratedKey:
 
     def __init__(self, directory, *words):
         self.text = genkey(*words)
-        self.file = mux.write_secret(directory / f"{words[0][:30]}.key",
-                                     self.text)
+        self.file = write_secret(directory / f"{words[0][:30]}.key",
+                                 self.text)
         self.name, self.algorithm, self.base64 = re.search(
             r'^key "(\S+)" {\n\talgorithm (\S+);\n\tsecret "(\S+)";\n};\n',
             self.text, re.MULTILINE).groups()

@@ -17,17 +17,16 @@ import threading
 
 import pytest
 
-import fake
-import kea_records
-import mux
-import needs
-import wire
-from authority import Transfer, ZoneServer, name_text
-from daemon_util import Syslog, syslog_of
-from kea_updates import REVERSE
-from mux import muxctl
-from namespace import MOUNTS, free_port, private_dev, run_unshared
-from wire import ZONE
+from harness import mux, wire
+from harness.host import needs
+from harness.host.namespace import MOUNTS, free_port, private_dev, run_unshared
+from harness.host.syslog import Syslog, syslog_of
+from harness.mux import muxctl
+from harness.real.kea import dhcid_record, lease_records, reverse_records
+from harness.scripted import fake
+from harness.scripted.authority import Transfer, ZoneServer, name_text
+from harness.wire import ZONE
+from harness.wire.kea_updates import REVERSE
 
 pytestmark = pytest.mark.asan
 
@@ -106,7 +105,7 @@ class LeaseSite:
         self.daemon, self.servers, self.kea = daemon, servers, kea
         self.words = ["-f", daemon.file, "leases", kea.path]
         kea.leases = [lease("", state=STATE_RECLAIMED)]
-        self.edit(*kea_records.lease("client", HOST, ADDRESS))
+        self.edit(*lease_records("client", HOST, ADDRESS))
 
     def edit(self, *lines):
         for server in self.servers:
@@ -153,7 +152,7 @@ def key(name, **settings):
 def test_text_and_json_list_the_same_hosts(make_site):
     site = make_site()
     site.kea.leases.append(lease(f"x\x1b[2J.{ZONE}", "192.0.2.101"))
-    site.edit(kea_records.dhcid_record(f"tv.{ZONE}.", "tv", HOST))
+    site.edit(dhcid_record(f"tv.{ZONE}.", "tv", HOST))
     *lines, totals = site.run(status=1).stdout.splitlines()
     assert lines[0] == (f"stale     {HOST} {ADDRESS} (A, PTR): "
                         "its lease has ended")
@@ -341,7 +340,7 @@ def test_change_during_the_prompt_is_respected(make_site, stack, change):
 ], ids=["new", "renewed", "unchanged", "ended", "itself"])
 def test_lease_is_not_sent_after_its_host_has_moved(make_site, later, is_sent):
     def register(sock):
-        site.edit(*kea_records.lease("client", HOST, ADDRESS))
+        site.edit(*lease_records("client", HOST, ADDRESS))
         return success({})
     site = make_site()
     site.edit(f"{HOST} 0 ANY")
@@ -376,8 +375,8 @@ def test_dhcid_stays_beside_a_record_that_was_added_by_hand(make_site):
 def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site = make_site()
     if fault is fake.drop:  # only the first deletion waits for its timeout
-        site.edit(kea_records.dhcid_record(f"tv.{ZONE}.", "tv", HOST))
-    site.edit(*kea_records.reverse("client", f"tv.{ZONE}.", "192.0.2.101"))
+        site.edit(dhcid_record(f"tv.{ZONE}.", "tv", HOST))
+    site.edit(*reverse_records("client", f"tv.{ZONE}.", "192.0.2.101"))
     site.kea.leases.append(lease("", "192.0.2.101", STATE_RECLAIMED))
     site.break_forward_zone(fault)
     (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
@@ -434,7 +433,7 @@ def test_repair_waits_only_for_a_syslog_that_reads(make_site, tmp_path, reader):
                 threading.Event().wait(0.05)  # sets the rate of the reader
             assert process.wait(LIMIT_S) == 0
     site, names = make_site(), [f"x{n}.{ZONE}." for n in range(10, 40)]
-    site.edit(*(kea_records.dhcid_record(name, "x", name) for name in names))
+    site.edit(*(dhcid_record(name, "x", name) for name in names))
     run_unshared(MOUNTS, run)
     assert not site.types()
 

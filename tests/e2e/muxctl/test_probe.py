@@ -7,12 +7,12 @@ import struct
 
 import pytest
 
-import fake
-import kea_updates
-import needs
-import wire
-from fake import by_transport, clock_ahead, custom_reply, drop, ok, unsigned
-from wire import NOTAUTH, REFUSED, ZONE
+from harness import wire
+from harness.host import needs
+from harness.scripted import fake
+from harness.scripted.fake import (by_transport, clock_ahead, custom_reply,
+                                   drop, ok, unsigned)
+from harness.wire import NOTAUTH, REFUSED, ZONE, kea_updates
 
 pytestmark = pytest.mark.tsan
 

@@ -9,11 +9,16 @@ import dns.message
 import dns.query
 import pytest
 
-import mux
-from daemon_util import wait_for
-from mux import muxctl
-from servers import FORWARD, HOST, START_TIMEOUT, Updater, random_key
-from sync_rig import SIGNERS, lookup, values
+from harness import mux
+from harness.host.files import write_secret
+from harness.mux import muxctl
+from harness.real import FORWARD, HOST
+from harness.real.keys import random_key
+from harness.real.kinds import SIGNERS
+from harness.real.messages import lookup, values
+from harness.real.nsupdate import Updater
+from harness.real.server import START_TIMEOUT
+from harness.wait import wait_for
 
 KEY = random_key("compare.")
 NSUPDATE = Updater("nsupdate", "tcp")
@@ -46,7 +51,7 @@ def as_targets(servers, **settings):
 def fixture_compare(servers, tmp_path):
     """Runs ddns-muxctl compare with a configuration that names the zone. The
     timeout is short, because compare waits for it to confirm a difference."""
-    file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
+    file = write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
         as_targets(servers, timeout_ms=500)))
     return functools.partial(muxctl, "-f", file, "compare")
 
@@ -102,7 +107,7 @@ old.example.org. 300 IN A 192.0.2.3
 
 def test_signed_zones_are_synced(servers, tmp_path):
     """Signed Knot drops a CNAME that is added together with a deletion."""
-    file = mux.write_secret(tmp_path / "sync.conf", mux.config_text(
+    file = write_secret(tmp_path / "sync.conf", mux.config_text(
         as_targets(servers), sync_zones=[FORWARD]))
     servers["pdns"].edit("add c1 60 CNAME new", "add c2 60 CNAME new")
     for name in ("bind", "knot"):
@@ -120,8 +125,8 @@ def test_refused_transfer_is_explained(servers, tmp_path, name):
     for target in targets:
         if target["name"] == name:
             target["tsig"] = other.config()
-    file = mux.write_secret(tmp_path / "ddns-mux.conf",
-                            mux.config_text(targets))
+    file = write_secret(tmp_path / "ddns-mux.conf",
+                        mux.config_text(targets))
     [line] = muxctl("-f", file, "compare", status=2).stderr.splitlines()
     assert line.startswith(
         f"ddns-muxctl: example.org.: {name}: AXFR refused (NOTAUTH); check")

@@ -8,10 +8,11 @@ import shlex
 
 import pytest
 
-import guide
-from guide_site import (D2, D2_CONF, D2_SECRET, EMPTY_ZONE, GUIDE_ZONES, INIT,
-                        MUX_CONF, ZONE_DIR, GuideSite, for_installed_kea, holds,
-                        metadata, with_long_timeouts)
+from harness.guides import guide
+from harness.guides.guide_site import (D2, D2_CONF, D2_SECRET, EMPTY_ZONE,
+                                       GUIDE_ZONES, INIT, MUX_CONF, ZONE_DIR,
+                                       GuideSite, for_installed_kea, holds,
+                                       metadata, with_long_timeouts)
 
 pytestmark = pytest.mark.xdist_group("setup")
 

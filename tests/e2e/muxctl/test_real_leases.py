@@ -17,17 +17,19 @@ import time
 
 import pytest
 
-import audit_lines
-import mux
-import needs
-from client import TIMEOUT_S
-from daemon_util import suspended, syslog_of, wait_for
-from dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6, all_data,
-                       hook, next_second)
-from namespace import free_port
-from servers import (FORWARD, HOST, REVERSE4, REVERSE6, ZONES, kea_version,
-                     random_key)
-from sync_rig import CHILD, KINDS, dhcid_text, eventually
+from harness import mux
+from harness.host import needs
+from harness.host.namespace import free_port
+from harness.host.process import suspended
+from harness.host.syslog import syslog_of
+from harness.mux import audit_lines
+from harness.real import CHILD, FORWARD, HOST, REVERSE4, REVERSE6, ZONES
+from harness.real.dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6,
+                                    all_data, hook, next_second)
+from harness.real.kea import dhcid_text, kea_version
+from harness.real.keys import random_key
+from harness.real.kinds import KINDS
+from harness.wait import TIMEOUT_S, eventually, wait_for
 
 D2_QUEUE = 1024  # requests
 STATE_RECLAIMED = 2

@@ -12,9 +12,10 @@ from typing import NamedTuple
 
 import pytest
 
-import wire
-from dhcp_site import DhcpSite, Kea6, KeaDhcp, all_data, duid, next_second
-from servers import FORWARD, REVERSE4
+from harness import wire
+from harness.real import FORWARD, REVERSE4
+from harness.real.dhcp_site import (DhcpSite, Kea6, KeaDhcp, all_data, duid,
+                                    next_second)
 
 CLIENTS = [f"dual{number}" for number in range(12)]
 # The addresses of each subnet. They are few, so that they change hands.

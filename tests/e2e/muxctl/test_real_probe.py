@@ -13,12 +13,20 @@ from functools import partial
 
 import pytest
 
-from daemon_util import wait_for
-from guide import explained
-from relay import Link
-from servers import (BASE_CLASSES, FORWARD, HOST, Knot, PowerDNS, Yadifa,
-                     find_program, random_key, with_dnsproxy, without_metadata)
-from sync_rig import RIG_CLASSES, InlineBind, lookup, marker
+from harness.guides.guide import explained
+from harness.host.files import find_program
+from harness.real import FORWARD, HOST
+from harness.real.bind import InlineBind
+from harness.real.bookkeeping import marker
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES, RIG_CLASSES
+from harness.real.knot import Knot, with_dnsproxy
+from harness.real.link import Link
+from harness.real.messages import lookup
+from harness.real.powerdns import PowerDNS
+from harness.real.yadifa import Yadifa
+from harness.real.zones import without_metadata
+from harness.wait import wait_for
 
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"

@@ -10,12 +10,18 @@ import subprocess
 
 import pytest
 
-import mux
-from client import TIMEOUT_S
-from daemon_util import syslog_of, wait_for
-from mux import muxctl
-from servers import Bind, Knot, PowerDNS, random_key, send_update
-from sync_rig import data, stamp_owner, version
+from harness import mux
+from harness.host.files import write_secret
+from harness.host.syslog import syslog_of
+from harness.mux import muxctl
+from harness.real.bind import Bind
+from harness.real.bookkeeping import stamp_owner, version
+from harness.real.keys import random_key
+from harness.real.knot import Knot
+from harness.real.messages import send_update
+from harness.real.powerdns import PowerDNS
+from harness.real.zones import data
+from harness.wait import TIMEOUT_S, wait_for
 
 KEY = random_key("mux.")
 CLIENT_KEY = random_key("client.")
@@ -371,7 +377,7 @@ def test_sync_without_a_zone_copies_all_synced_zones(farm, tmp_path):
         source.edit("add a 60 TXT x", zone=zone)
 
     def sync(status, **settings):
-        file = mux.write_secret(tmp_path / "conf", mux.config_text(
+        file = write_secret(tmp_path / "conf", mux.config_text(
             [source.as_target("source", zones="example."),
              other.as_target("other")], **settings))
         return muxctl("-f", file, "sync", "--from", "source", "--yes",
@@ -396,7 +402,7 @@ def two_zones(farm, directory, kind):
     for server in ns1, ns2:
         server.edit("add both 60 TXT x", zone=names[0])
     ns1.edit("add own 60 TXT x", zone=names[0])
-    return mux.write_secret(directory / "conf", mux.config_text(
+    return write_secret(directory / "conf", mux.config_text(
         [ns1.as_target("ns1"), ns2.as_target("ns2")],
         sync_zones=names)), ns1, ns2, names
 

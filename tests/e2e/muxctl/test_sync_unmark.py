@@ -9,14 +9,14 @@ import socket
 
 import pytest
 
-import fake
-import mux
-import wire
-from daemon_util import syslog_of
-from mux import muxctl
-from scripted_sync import refuse_updates, zone_server
-from sync_rig import DAY_S, marker, stamp_owner, version
-from wire import ZONE
+from harness import mux, wire
+from harness.host.files import write_secret
+from harness.host.syslog import syslog_of
+from harness.mux import muxctl
+from harness.real.bookkeeping import DAY_S, marker, stamp_owner, version
+from harness.scripted import fake
+from harness.scripted.sync import refuse_updates, zone_server
+from harness.wire import ZONE
 
 ORIGIN = f"{ZONE}."
 FROM_FIRST = ("--from", "mem-1")
@@ -66,7 +66,7 @@ def fixture_ctl(tmp_path):
         text = mux.config_text(targets, control_socket=str(tmp_path / "socket"),
                                **settings)
         return functools.partial(muxctl, "-f",
-                                 mux.write_secret(tmp_path / "conf", text))
+                                 write_secret(tmp_path / "conf", text))
     return make
 
 

@@ -1,13 +1,14 @@
 # SPDX-License-Identifier: ISC
 """The command line of ddns-muxctl: errors, help and completion."""
+import pathlib
 import re
 import subprocess
 
 import pytest
 
-import mux
-from control_client import ctl_json
-from mux import muxctl
+from harness import ROOT, mux
+from harness.mux import muxctl
+from harness.mux.control_client import ctl_json
 
 pytestmark = pytest.mark.asan
 
@@ -71,8 +72,8 @@ def test_each_command_has_help_and_accepts_a_file(tmp_path):
 
 def test_bash_completes_commands_and_targets(controlled):
     daemon, *_ = controlled(sync_zones=["a.test"])
-    file = mux.ROOT / "conf" / "ddns-muxctl.bash"
-    directory = str(mux.pathlib.Path(mux.CTL).parent)
+    file = ROOT / "conf" / "ddns-muxctl.bash"
+    directory = str(pathlib.Path(mux.CTL).parent)
 
     def complete(*words):
         script = (f"PATH={directory}:$PATH; . {file}; COMP_WORDS=(ddns-muxctl "

@@ -10,10 +10,10 @@ import tempfile
 
 import pytest
 
-import mux
-import needs
-import wire
-from mux import run
+from harness import mux, wire
+from harness.host import needs
+from harness.host.files import write_secret
+from harness.mux import run
 
 
 def test_check_summarises_the_configuration(conf_file):
@@ -48,14 +48,14 @@ def test_check_takes_a_file_in_a_private_directory_as_a_copy(tmp_path, owner):
     for name in "passwd", "group":
         shutil.copy(f"/etc/{name}", etc)
     tsig = wire.Key("t.example.", b"t" * 32).config()
-    key = mux.write_secret(installed / "t.key", tsig.pop("key"))
-    included = mux.write_secret(installed / "more.conf", "rate_limit = 9;\n")
+    key = write_secret(installed / "t.key", tsig.pop("key"))
+    included = write_secret(installed / "more.conf", "rate_limit = 9;\n")
     for path in key, included:
         shutil.chown(path, "nobody")
     text = '@include "more.conf"\n' + mux.config_text(
         [dict(address="127.0.0.1:9", tsig={**tsig, "key_file": "t.key"})],
         user="nobody")
-    copy = mux.write_secret(private / "source", text)
+    copy = write_secret(private / "source", text)
 
     def validate(path=copy):
         return subprocess.run(
@@ -88,7 +88,7 @@ def test_check_takes_a_file_in_a_private_directory_as_a_copy(tmp_path, owner):
     assert re.search('key_file "t.key".*Permission denied', done.stderr)
 
     # The installed file is never a copy.
-    mux.write_secret(installed / "ddns-mux.conf", text)
+    write_secret(installed / "ddns-mux.conf", text)
     installed.chmod(0o700)
     done = validate("/etc/ddns-mux/ddns-mux.conf")
     assert done.returncode == 1
@@ -100,7 +100,7 @@ def test_printed_configuration_is_valid_and_masks_secrets(conf_file, tmp_path):
     assert printed.returncode == 0
     for secret in (wire.GOLDEN_KEY.secret, b"t" * 32):
         assert base64.b64encode(secret).decode() not in printed.stdout
-    again = mux.write_secret(tmp_path / "again.conf", printed.stdout)
+    again = write_secret(tmp_path / "again.conf", printed.stdout)
     second = run("-nv", "-f", str(again))
     assert second.returncode == 0
     assert second.stdout == printed.stdout

@@ -6,8 +6,8 @@ import subprocess
 
 import pytest
 
-from daemon_util import proc_status
-from mux import BINARY, has_sanitizer
+from harness.host.process import proc_status
+from harness.mux import BINARY, has_sanitizer
 
 pytestmark = pytest.mark.asan
 

@@ -13,12 +13,13 @@ import time
 
 import pytest
 
-import needs
-from client import Tcp
-from daemon_util import assert_responds, wait_for
-from mux import NO_DEADLINE
-from namespace import free_port
-from shim import REPORT_PIPE
+from harness.host import needs
+from harness.host.namespace import free_port
+from harness.host.shim import REPORT_PIPE
+from harness.mux import NO_DEADLINE
+from harness.wait import wait_for
+from harness.wire.client import Tcp
+from harness.wire.expect import assert_responds
 
 
 def pipe_ends(pid, flag):

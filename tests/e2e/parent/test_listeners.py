@@ -4,11 +4,11 @@ import re
 
 import pytest
 
-import needs
-from client import Tcp
-from daemon_util import assert_responds, wait_for
-from expect import SIGNED, check
-from wire import address, message, sign
+from harness.host import needs
+from harness.wait import wait_for
+from harness.wire import address, message, sign
+from harness.wire.client import Tcp
+from harness.wire.expect import SIGNED, assert_responds, check
 
 
 @needs.ipv6

@@ -10,16 +10,15 @@ import subprocess
 
 import pytest
 
-import fake
-import mux
-import wire
-from client import TIMEOUT_S
-from daemon_util import assert_responds, wait_for
-from expect import SIGNED, check
-from fake import FakeTarget
-from mux import Mux
-from target_util import update
-from wire import golden, sign
+from harness import mux, wire
+from harness.host.files import write_secret
+from harness.mux import Mux
+from harness.scripted import fake
+from harness.scripted.fake import FakeTarget
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import golden, sign
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 
 def test_update_ids_are_unique_across_reloads(start, targets):
@@ -55,8 +54,8 @@ def test_log_lines_have_timestamps(start, targets):
 def test_configuration_errors_wait_for_a_busy_journal(targets, tmp_path):
     """The socket holds only a few lines, so the others are queued."""
     unknown = {f"unknown{i}": 1 for i in range(15)}
-    file = mux.write_secret(tmp_path / "c",
-                            mux.config_text(targets("one"), **unknown))
+    file = write_secret(tmp_path / "c",
+                        mux.config_text(targets("one"), **unknown))
     journal, stream = socket.socketpair()
     with journal, stream:
         stream.setsockopt(socket.SOL_SOCKET, socket.SO_SNDBUF, 1)
@@ -78,7 +77,7 @@ def test_configuration_errors_wait_for_a_busy_journal(targets, tmp_path):
 def test_journal_lines_begin_with_the_priority(targets, tmp_path):
     """JOURNAL_STREAM names the device and the inode of standard error."""
     one, = targets("one")
-    file = mux.write_secret(tmp_path / "c", mux.config_text([one]))
+    file = write_secret(tmp_path / "c", mux.config_text([one]))
     log = tmp_path / "log"
     with open(log, "wb") as out:
         st = os.fstat(out.fileno())

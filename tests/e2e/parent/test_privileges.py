@@ -12,10 +12,10 @@ import sys
 
 import pytest
 
-import needs
-from client import TIMEOUT_S
-from daemon_util import assert_responds, proc_status, wait_for
-from mux import is_running
+from harness.host import needs
+from harness.host.process import is_running, proc_status
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire.expect import assert_responds
 
 
 @pytest.mark.asan

@@ -11,19 +11,19 @@ import time
 
 import pytest
 
-import fake
-import mux
-import needs
-import wire
-from client import TIMEOUT_S, Closed, Tcp, Udp
-from daemon_util import assert_responds, descriptors, wait_for
-from expect import SIGNED, check
-from fake import Gate
-from mux import NO_DEADLINE, is_running
-from namespace import free_port
-from servers import find_program
-from target_util import update
-from wire import Key, address, golden, sign
+from harness import mux, wire
+from harness.host import needs
+from harness.host.files import find_program, write_secret
+from harness.host.namespace import free_port
+from harness.host.process import children, descriptors, is_running
+from harness.mux import NO_DEADLINE
+from harness.scripted import fake
+from harness.scripted.fake import Gate
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import Key, address, golden, sign
+from harness.wire.client import Closed, Tcp, Udp
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 pytestmark = pytest.mark.asan
 OTHER_KEY = Key("other.example.", b"o" * 32)
@@ -93,9 +93,9 @@ def test_files_in_other_directories_are_read(start, targets, tmp_path):
     one, = targets("one")
     daemon = start([one])
     key = OTHER_KEY.config()
-    key["key_file"] = str(mux.write_secret(tmp_path / "key", key.pop("key")))
-    included = mux.write_secret(tmp_path / "included",
-                                mux.config_text([one], [key]))
+    key["key_file"] = str(write_secret(tmp_path / "key", key.pop("key")))
+    included = write_secret(tmp_path / "included",
+                            mux.config_text([one], [key]))
     # libconfig 1.5 prepends the directory even to an absolute path.
     name = os.path.relpath(included, daemon.directory)
     daemon.file.write_text(f'@include "{name}"\n')
@@ -504,7 +504,7 @@ def test_reload_storm_loses_no_update(start, targets, period_s):
         sender.end()
     daemon.rewrite([one], workers=2)
     daemon.process.send_signal(signal.SIGHUP)
-    wait_for(lambda: len(mux.children(daemon.pid)) == 2
+    wait_for(lambda: len(children(daemon.pid)) == 2
              and len(descriptors(daemon.pid)) == before,
              "leaked workers, zombies or descriptors")
     assert before < 40

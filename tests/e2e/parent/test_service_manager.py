@@ -8,9 +8,9 @@ import time
 
 import pytest
 
-import needs
-from client import TIMEOUT_S
-from daemon_util import assert_responds
+from harness.host import needs
+from harness.wait import TIMEOUT_S
+from harness.wire.expect import assert_responds
 
 
 class Manager:

@@ -6,14 +6,13 @@ import time
 
 import pytest
 
-import fake
-from client import TIMEOUT_S
-from daemon_util import assert_responds, wait_for
-from expect import SIGNED, check
-from fake import Gate, after, ok
-from mux import ENDLESS_MS, NO_DEADLINE
-from target_util import update
-from wire import parse
+from harness.mux import ENDLESS_MS, NO_DEADLINE
+from harness.scripted import fake
+from harness.scripted.fake import Gate, after, ok
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import parse
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 DRAIN_S = 5  # time limit for a worker to complete in-flight updates
 

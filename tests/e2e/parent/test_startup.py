@@ -9,11 +9,14 @@ import subprocess
 
 import pytest
 
-import mux
-import needs
-from client import Tcp
-from daemon_util import Detached, assert_responds, wait_for
-from mux import children, is_running, run
+from harness import mux
+from harness.host import needs
+from harness.host.process import children, is_running
+from harness.mux import run
+from harness.mux.detached import Detached
+from harness.wait import wait_for
+from harness.wire.client import Tcp
+from harness.wire.expect import assert_responds
 
 
 # Options and configuration

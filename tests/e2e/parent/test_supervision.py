@@ -6,16 +6,18 @@ import time
 
 import pytest
 
-import mux
-import namespace
-from client import TIMEOUT_S, Tcp
-from daemon_util import assert_responds, suspended, wait_for
-from expect import SIGNED, check
-from fake import Gate, healthy
-from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS, is_running, run
-from target_util import update
-from wire import (ANY, NOERROR, SERVFAIL, YXDOMAIN, ZONE, address, golden, rr,
-                  sign)
+from harness import mux
+from harness.host import namespace
+from harness.host.files import write_secret
+from harness.host.process import is_running, suspended
+from harness.mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS, run
+from harness.scripted.fake import Gate, healthy
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import (ANY, NOERROR, SERVFAIL, YXDOMAIN, ZONE, address,
+                          golden, rr, sign)
+from harness.wire.client import Tcp
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 # Time limit for events that should be immediate.
 PROMPT_S = 2.0
@@ -76,7 +78,7 @@ def test_hung_worker_exits_with_its_parent(start, targets):
 def test_repeated_starts_leak_nothing(targets, tmp_path):
     """No lock, socket, shared memory or process is left behind."""
     one, = targets("one")
-    file = mux.write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
+    file = write_secret(tmp_path / "ddns-mux.conf", mux.config_text(
         [one], control_socket=str(tmp_path / "control.sock")))
     pid_file = tmp_path / "pid"
 

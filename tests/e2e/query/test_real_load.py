@@ -1,8 +1,11 @@
 # SPDX-License-Identifier: ISC
 """Many queries and transfers from real servers, with the default limits."""
-from client import Tcp, Udp
-from forwarding_rig import frozen, query, rcode_of
-from servers import HOST, Knot, PowerDNS
+from harness.real import HOST
+from harness.real.knot import Knot
+from harness.real.messages import query, rcode_of
+from harness.real.powerdns import PowerDNS
+from harness.real.server import frozen
+from harness.wire.client import Tcp, Udp
 
 
 def test_signed_udp_queries_are_not_rate_limited(rig):

@@ -5,10 +5,11 @@ import dns.query
 import dns.rcode
 import pytest
 
-from client import TIMEOUT_S
-from key_cases import ACME_KEY, FOREIGN, KEA_KEY
-from servers import FORWARD, HOST
-from sync_rig import lookup, reconfigure
+from harness.real import FOREIGN, FORWARD, HOST
+from harness.real.keys import ACME_KEY, KEA_KEY
+from harness.real.messages import lookup
+from harness.real.server import reconfigure
+from harness.wait import TIMEOUT_S
 
 ACME_HOST, KEA_HOST = "127.0.0.8", HOST
 

@@ -8,14 +8,15 @@ import time
 import dns.exception
 import pytest
 
-import wire
-from authority import Primary, host, zone
-from client import TIMEOUT_S, Closed
-from daemon_util import wait_for_counters
-from expect import BARE, SIGNED, check
-from oracle import transferred_names
-from wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL, SOA, ZONE,
-                  message, question, rr, sign)
+from harness import wire
+from harness.mux.stats import wait_for_counters
+from harness.scripted.authority import Primary, host, zone
+from harness.wait import TIMEOUT_S
+from harness.wire import (AXFR, FORMERR, GOLDEN_KEY, IXFR, REFUSED, SERVFAIL,
+                          SOA, ZONE, message, question, rr, sign)
+from harness.wire.client import Closed
+from harness.wire.expect import BARE, SIGNED, check
+from harness.wire.oracle import transferred_names
 
 pytestmark = pytest.mark.protocol
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h

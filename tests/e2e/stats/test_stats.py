@@ -10,15 +10,15 @@ import time
 import pytest
 from prometheus_client.parser import text_string_to_metric_families
 
-import cases
-import wire
-from daemon_util import wait_for
-from expect import SIGNED, check
-from fake import Gate, by_owner, drop, ok, rcode
-from mux import ENDLESS_MS, NO_DEADLINE, Mux
-from target_util import update
-from wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL, YXDOMAIN,
-                  address, golden, opt, rr, sign)
+from harness import wire
+from harness.mux import ENDLESS_MS, NO_DEADLINE, Mux
+from harness.scripted import cases
+from harness.scripted.fake import Gate, by_owner, drop, ok, rcode
+from harness.wait import wait_for
+from harness.wire import (ANY, GOLDEN_KEY, NXDOMAIN, REFUSED, SERVFAIL,
+                          YXDOMAIN, address, golden, opt, rr, sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.updates import update
 
 KEY = GOLDEN_KEY.name
 LIMIT = 60  # seconds to wait for the file to be updated

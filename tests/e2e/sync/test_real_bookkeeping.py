@@ -4,10 +4,13 @@ trusted when they are invalid or lost (doc/design/SYNC.md 4)."""
 import dns.rcode
 import pytest
 
-from servers import FORWARD
-from sync_cases import wait_until_updates_fail
-from sync_rig import (DAY_S, KINDS, STATIC, claim, data, delete_metadata,
-                      marker, renew, stamp_owner, version)
+from harness.real import FORWARD
+from harness.real.bookkeeping import (DAY_S, delete_metadata, marker,
+                                      stamp_owner, version)
+from harness.real.kea import claim, renew
+from harness.real.kinds import KINDS
+from harness.real.sync_cases import wait_until_updates_fail
+from harness.real.zones import STATIC, data
 
 
 def test_clients_cannot_write_read_or_transfer_the_reserved_names(rig):

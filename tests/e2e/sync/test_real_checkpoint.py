@@ -7,9 +7,12 @@ import time
 
 import pytest
 
-from servers import FORWARD
-from sync_rig import (CHILD, DAY_S, KINDS, STATIC, Daemon, eventually, marker,
-                      stamp, stamp_owner, stamps)
+from harness.real import CHILD, FORWARD
+from harness.real.bookkeeping import DAY_S, marker, stamp, stamp_owner, stamps
+from harness.real.kinds import KINDS
+from harness.real.rig import Daemon
+from harness.real.zones import STATIC
+from harness.wait import eventually
 
 
 @pytest.mark.core

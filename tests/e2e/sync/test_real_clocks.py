@@ -3,8 +3,10 @@
 servers."""
 import pytest
 
-from sync_cases import share_clock, start_with_clock
-from sync_rig import DAY_S, HOUR_S, STATIC, claim, data, release, renew
+from harness.real.bookkeeping import DAY_S, HOUR_S
+from harness.real.kea import claim, release, renew
+from harness.real.sync_cases import share_clock, start_with_clock
+from harness.real.zones import STATIC, data
 
 
 @pytest.mark.parametrize("ahead_s", [

@@ -8,12 +8,17 @@ import subprocess
 
 import pytest
 
-import mux
-from servers import FORWARD, random_key
-from sync_cases import (INTERNAL, KEA_REFUSED, NO_CHANGE,
-                        pass_days_until_stamps_are_purged, register,
-                        share_clock)
-from sync_rig import KINDS, QUICK_START, STATIC, claim, data, eventually
+from harness import mux
+from harness.real import FORWARD
+from harness.real.kea import claim
+from harness.real.keys import random_key
+from harness.real.kinds import KINDS
+from harness.real.rig import QUICK_START
+from harness.real.sync_cases import (INTERNAL, KEA_REFUSED, NO_CHANGE,
+                                     pass_days_until_stamps_are_purged,
+                                     register, share_clock)
+from harness.real.zones import STATIC, data
+from harness.wait import eventually
 
 
 # Differences without a version

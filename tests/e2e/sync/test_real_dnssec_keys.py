@@ -4,8 +4,9 @@ import re
 
 import pytest
 
-from servers import FORWARD
-from sync_rig import eventually, serial
+from harness.real import FORWARD
+from harness.real.zones import serial
+from harness.wait import eventually
 
 WARNING = r"warning:? (?:zone \S+ )?(the zone is signed [^;]*)"
 

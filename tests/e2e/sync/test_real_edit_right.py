@@ -6,12 +6,17 @@ import subprocess
 
 import pytest
 
-from servers import FORWARD
-from sync_cases import (LEASES, NO_RIGHT, assert_edits_are_replicated,
-                        load_zone, status_text)
-from sync_rig import (DAY_S, HOUR_S, KINDS, QUICK_START, STATIC, Daemon, claim,
-                      data, eventually, marker, reconfigure, restrict_types,
-                      stamp)
+from harness.real import FORWARD
+from harness.real.bookkeeping import DAY_S, HOUR_S, marker, stamp
+from harness.real.kea import claim
+from harness.real.kinds import KINDS, restrict_types
+from harness.real.rig import QUICK_START, Daemon
+from harness.real.server import reconfigure
+from harness.real.sync_cases import (LEASES, NO_RIGHT,
+                                     assert_edits_are_replicated, load_zone,
+                                     status_text)
+from harness.real.zones import STATIC, data
+from harness.wait import eventually
 
 CLAIMED = "another server claims to be the edit source"
 

@@ -8,11 +8,16 @@ import dns.rdata
 import dns.zone
 import pytest
 
-import audit_lines
-from servers import FORWARD, REVERSE4, Updater
-from sync_cases import host_names
-from sync_rig import (KEY, QUICK_START, STATIC, claim, data, eventually,
-                      release, renew, serial, stamp_owner)
+from harness.mux import audit_lines
+from harness.real import FORWARD, REVERSE4
+from harness.real.bookkeeping import stamp_owner
+from harness.real.kea import claim, release, renew
+from harness.real.keys import KEY
+from harness.real.nsupdate import Updater
+from harness.real.rig import QUICK_START
+from harness.real.sync_cases import host_names
+from harness.real.zones import STATIC, data, serial
+from harness.wait import eventually
 
 
 def test_each_zone_takes_the_first_listed_target_that_serves_it(rig):

@@ -6,11 +6,17 @@ import time
 
 import pytest
 
-from mux import ENDLESS_MS
-from sync_cases import (BEFORE, CHANGES, pass_days_until_stamps_are_purged,
-                        start_with_clock, wait_repaired)
-from sync_rig import (KINDS, QUICK_START, claim, data, eventually, leases,
-                      lookup, release, renew, stamps, values)
+from harness.mux import ENDLESS_MS
+from harness.real.bookkeeping import stamps
+from harness.real.kea import claim, leases, release, renew
+from harness.real.kinds import KINDS
+from harness.real.messages import lookup, values
+from harness.real.rig import QUICK_START
+from harness.real.sync_cases import (BEFORE, CHANGES,
+                                     pass_days_until_stamps_are_purged,
+                                     start_with_clock, wait_repaired)
+from harness.real.zones import data
+from harness.wait import eventually
 
 
 @pytest.mark.core

@@ -11,15 +11,19 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
-import mux
-from client import TIMEOUT_S
-from daemon_util import memory_kb
-from mux import muxctl
-from servers import FORWARD, send_update
-from sync_cases import INTERNAL, cold_start
-from sync_rig import (CLIENT_KEY, DAY_S, KINDS, QUICK_START, STATIC, Daemon,
-                      claim, data, eventually, leases, lookup, marker, release,
-                      renew, stamp, values)
+from harness import mux
+from harness.host.process import memory_kb
+from harness.mux import muxctl
+from harness.real import FORWARD
+from harness.real.bookkeeping import DAY_S, marker, stamp
+from harness.real.kea import claim, leases, release, renew
+from harness.real.keys import CLIENT_KEY
+from harness.real.kinds import KINDS
+from harness.real.messages import lookup, send_update, values
+from harness.real.rig import QUICK_START, Daemon
+from harness.real.sync_cases import INTERNAL, cold_start
+from harness.real.zones import STATIC, data
+from harness.wait import TIMEOUT_S, eventually
 
 LEASE_INTERVAL_S = 0.1
 each_kind = pytest.mark.parametrize("kind", KINDS)

@@ -6,13 +6,17 @@ import re
 
 import pytest
 
-import mux
-from servers import FORWARD
-from sync_cases import (KEA_REFUSED, LEASES, MANY_LEASES, NO_RIGHT,
-                        assert_edits_are_replicated, delete_leases, host_names,
-                        load_zone, register, status_text)
-from sync_rig import (STATIC, claim, data, eventually, leases, reconfigure,
-                      release, restrict_types)
+from harness import mux
+from harness.real import FORWARD
+from harness.real.kea import claim, leases, release
+from harness.real.kinds import restrict_types
+from harness.real.server import reconfigure
+from harness.real.sync_cases import (KEA_REFUSED, LEASES, MANY_LEASES, NO_RIGHT,
+                                     assert_edits_are_replicated, delete_leases,
+                                     host_names, load_zone, register,
+                                     status_text)
+from harness.real.zones import STATIC, data
+from harness.wait import eventually
 
 
 def delete_all_addresses(server):

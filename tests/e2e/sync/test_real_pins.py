@@ -3,9 +3,13 @@
 (doc/design/SYNC.md 2, rule 8). The settings are README's."""
 import pytest
 
-from servers import FORWARD
-from sync_rig import (KINDS, QUICK_START, STATIC, claim, data, dhcid_text,
-                      eventually, leases, release, stamps)
+from harness.real import FORWARD
+from harness.real.bookkeeping import stamps
+from harness.real.kea import claim, dhcid_text, leases, release
+from harness.real.kinds import KINDS
+from harness.real.rig import QUICK_START
+from harness.real.zones import STATIC, data
+from harness.wait import eventually
 
 PLOTTER = f"plotter.{FORWARD} 3600 A 192.0.2.8"
 

@@ -7,11 +7,13 @@ import time
 import dns.rcode
 import pytest
 
-import mux
-from client import TIMEOUT_S
-from relay import has_changes
-from sync_rig import (HOUR_S, KINDS, claim, data, eventually, leases, release,
-                      renew, serial, stamp, stamps)
+from harness import mux
+from harness.real.bookkeeping import HOUR_S, stamp, stamps
+from harness.real.kea import claim, leases, release, renew
+from harness.real.kinds import KINDS
+from harness.real.link import has_changes
+from harness.real.zones import data, serial
+from harness.wait import TIMEOUT_S, eventually
 
 # A request that a test holds back must not time out, however busy the host is.
 HELD = {"timeout_ms": int(1000 * TIMEOUT_S)}

@@ -3,9 +3,12 @@
 (doc/design/SYNC.md 2, rule 5)."""
 import pytest
 
-from servers import FORWARD
-from sync_cases import BEFORE, CHANGES, SIGNED_KINDS
-from sync_rig import CHILD, KINDS, claim, data, eventually
+from harness.real import CHILD, FORWARD
+from harness.real.kea import claim
+from harness.real.kinds import KINDS
+from harness.real.sync_cases import BEFORE, CHANGES, SIGNED_KINDS
+from harness.real.zones import data
+from harness.wait import eventually
 
 
 @pytest.mark.core

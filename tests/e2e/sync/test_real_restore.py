@@ -9,13 +9,20 @@ import sqlite3
 
 import pytest
 
-import replication
-from servers import FORWARD
-from sync_cases import (SIGNED_KINDS, cold_start,
-                        pass_days_until_stamps_are_purged, start_with_clock,
-                        wait_until_updates_fail)
-from sync_rig import (DAY_S, KEY, KINDS, QUICK_START, STATIC, claim, data,
-                      eventually, leases, marker, release, renew, serial)
+from harness.real import FORWARD, replication
+from harness.real.bind import TunedBindPrimary, TunedBindSecondary
+from harness.real.bookkeeping import DAY_S, marker
+from harness.real.kea import claim, leases, release, renew
+from harness.real.keys import KEY
+from harness.real.kinds import KINDS
+from harness.real.knot import KnotPrimary
+from harness.real.powerdns import PowerDNSPrimary
+from harness.real.rig import QUICK_START
+from harness.real.sync_cases import (SIGNED_KINDS, cold_start,
+                                     pass_days_until_stamps_are_purged,
+                                     start_with_clock, wait_until_updates_fail)
+from harness.real.zones import STATIC, data, serial
+from harness.wait import eventually
 
 MARKED = marker(DAY_S, 2 * DAY_S)
 OLD_BACKUP = marker(8 * DAY_S, 9 * DAY_S)  # older than any stamp
@@ -161,16 +168,16 @@ def test_outdated_server_takes_updates_once_the_lost_one_is_disabled(
 
 
 @pytest.mark.parametrize("primary", [
-    replication.PowerDNSPrimary,
-    pytest.param(replication.KnotPrimary, marks=pytest.mark.slow),
-    pytest.param(replication.TunedBindPrimary, marks=pytest.mark.slow)],
+    PowerDNSPrimary,
+    pytest.param(KnotPrimary, marks=pytest.mark.slow),
+    pytest.param(TunedBindPrimary, marks=pytest.mark.slow)],
     ids=["pdns", "knot", "bind"])
 def test_secondary_follows_a_restored_target(
         rig, start_servers, stack, primary):
     """A few updates repair the target, so its serial would stay too low."""
     rig.add("pdns", "")
     restored, secondary = stack.enter_context(replication.replicating_pair(
-        (primary, replication.TunedBindSecondary), rig.directory / "pair", KEY))
+        (primary, TunedBindSecondary), rig.directory / "pair", KEY))
     restored.name = "primary"
     rig.servers.append(restored)
     daemon, *_ = start_servers(sync_zones=[FORWARD])

@@ -7,10 +7,14 @@ import time
 
 import pytest
 
-import needs
-from servers import FORWARD, REVERSE4
-from sync_cases import wait_repaired
-from sync_rig import CHILD, KINDS, SERIAL_POLL_S, claim, eventually, serial
+from harness.host import needs
+from harness.real import CHILD, FORWARD, REVERSE4
+from harness.real.bookkeeping import SERIAL_POLL_S
+from harness.real.kea import claim
+from harness.real.kinds import KINDS
+from harness.real.sync_cases import wait_repaired
+from harness.real.zones import serial
+from harness.wait import eventually
 
 ZONES = [FORWARD, CHILD, REVERSE4]
 SLOW_TRANSFER_S = 3  # a transfer is overdue after one second

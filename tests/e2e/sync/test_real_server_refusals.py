@@ -3,9 +3,13 @@
 names the cause, and everything else is repaired."""
 import pytest
 
-from servers import FORWARD
-from sync_rig import (DAY_S, KINDS, claim, data, eventually, marker,
-                      reconfigure, release, restrict_types, stamp)
+from harness.real import FORWARD
+from harness.real.bookkeeping import DAY_S, marker, stamp
+from harness.real.kea import claim, release
+from harness.real.kinds import KINDS, restrict_types
+from harness.real.server import reconfigure
+from harness.real.zones import data
+from harness.wait import eventually
 
 NO_TRANSFER = {
     "pdns": ("allow-axfr-ips=127.0.0.0/8", "disable-axfr=yes"),

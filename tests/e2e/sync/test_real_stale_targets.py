@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: ISC
 """A real server that lacks an update neither decides the next one nor serves
 clients (doc/design/SYNC.md 2, rule 3)."""
-from sync_rig import claim, eventually, renew, values
+from harness.real.kea import claim, renew
+from harness.real.messages import values
+from harness.wait import eventually
 
 
 def test_wiped_target_decides_nothing_while_the_other_is_down(rig):

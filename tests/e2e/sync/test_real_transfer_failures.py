@@ -2,10 +2,13 @@
 """Zones that a real server has but cannot transfer."""
 import pytest
 
-from guide import explained
-from mux import SHORT_MS
-from servers import FORWARD, HOST
-from sync_rig import CHILD, claim, eventually, lookup, reconfigure, values
+from harness.guides.guide import explained
+from harness.mux import SHORT_MS
+from harness.real import CHILD, FORWARD, HOST
+from harness.real.kea import claim
+from harness.real.messages import lookup, values
+from harness.real.server import reconfigure
+from harness.wait import eventually
 
 
 def strings(size):

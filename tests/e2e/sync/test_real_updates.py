@@ -5,11 +5,18 @@ import socket
 import dns.query
 import pytest
 
-from client import TIMEOUT_S
-from servers import FORWARD, DnsServer, KeaD2, make_update, name_change
-from sync_cases import INTERNAL, NO_CHANGE, SIGNED_KINDS, cold_start
-from sync_rig import (CHILD, CLIENT_KEY, KINDS, STATIC, claim, dhcid_text,
-                      eventually, release, renew, serial, stamp)
+from harness.real import CHILD, FORWARD
+from harness.real.bookkeeping import stamp
+from harness.real.kea import (KeaD2, claim, dhcid_text, name_change, release,
+                              renew)
+from harness.real.keys import CLIENT_KEY
+from harness.real.kinds import KINDS
+from harness.real.messages import make_update
+from harness.real.server import DnsServer
+from harness.real.sync_cases import (INTERNAL, NO_CHANGE, SIGNED_KINDS,
+                                     cold_start)
+from harness.real.zones import STATIC, serial
+from harness.wait import TIMEOUT_S, eventually
 
 KEA_TIMEOUT_MS = 4000  # as exported
 

@@ -10,10 +10,14 @@ import dns.query
 import dns.rcode
 import pytest
 
-import mux
-from daemon_util import wait_for
-from servers import HOST, make_update
-from sync_rig import CLIENT_KEY, KINDS, QUICK_START, claim, release, renew
+from harness import ROOT
+from harness.real import HOST
+from harness.real.kea import claim, release, renew
+from harness.real.keys import CLIENT_KEY
+from harness.real.kinds import KINDS
+from harness.real.messages import make_update
+from harness.real.rig import QUICK_START
+from harness.wait import wait_for
 
 pytestmark = pytest.mark.slow
 PREVIOUS_RELEASE = "3f1fdf67917dd04bb7ef8df955cdec13cfbcd2c9"
@@ -27,7 +31,7 @@ def fixture_previous(tmp_path_factory):
     """The path of ddns-mux 0.7.0: OLD_DDNS_MUX, or else a new build."""
     if "OLD_DDNS_MUX" in os.environ:
         return os.environ["OLD_DDNS_MUX"]
-    git = f"git -C '{mux.ROOT}'"
+    git = f"git -C '{ROOT}'"
     if subprocess.call(f"{git} cat-file -e {PREVIOUS_RELEASE}", shell=True):
         pytest.skip("0.7.0 is not in the git history")
     directory = tmp_path_factory.mktemp("previous")

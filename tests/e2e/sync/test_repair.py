@@ -7,17 +7,18 @@ import signal
 
 import pytest
 
-import fake
-import kea_updates
-from daemon_util import wait_for
-from expect import SIGNED, check
-from mux import ENDLESS_MS, LONG_DEADLINE
-from scripted_sync import (SYNCED, apply, assert_repaired, fqdn, refuse_updates,
-                           send_changes, zone_server)
-from sync_rig import stamp_owner
-from target_util import DOWN, UP, count, update
-from wire import (A, ANY, IN, NOERROR, NONE, REFUSED, SERVFAIL, TXT, YXDOMAIN,
-                  ZONE, address, message, rr, sign)
+from harness.mux import ENDLESS_MS, LONG_DEADLINE
+from harness.real.bookkeeping import stamp_owner
+from harness.scripted import fake
+from harness.scripted.forwarding import DOWN, UP, count
+from harness.scripted.sync import (SYNCED, apply, assert_repaired, fqdn,
+                                   refuse_updates, send_changes, zone_server)
+from harness.wait import wait_for
+from harness.wire import (A, ANY, IN, NOERROR, NONE, REFUSED, SERVFAIL, TXT,
+                          YXDOMAIN, ZONE, address, kea_updates, message, rr,
+                          sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.updates import update
 
 
 @pytest.fixture(name="third")

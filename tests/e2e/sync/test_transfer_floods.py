@@ -5,13 +5,13 @@ import functools
 import json
 import struct
 
-import mux
-import wire
-from authority import SOA_RR, Primary, Transfer, ZoneServer
-from client import TIMEOUT_S
-from daemon_util import memory_kb, wait_for
-from mux import muxctl
-from wire import AXFR, ZONE, message, question, rr, sign
+from harness import mux, wire
+from harness.host.files import write_secret
+from harness.host.process import memory_kb
+from harness.mux import muxctl
+from harness.scripted.authority import SOA_RR, Primary, Transfer, ZoneServer
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import AXFR, ZONE, message, question, rr, sign
 
 # doc/design/SYNC.md 9: 256 MiB of differences and 64 MiB of digests per target.
 LIMIT_KB = (256 + 64) << 10
@@ -79,7 +79,7 @@ def run_against(stack, tmp_path, target, *words):
     """Runs ddns-muxctl on that target and an empty one."""
     groups = [stack.enter_context(t).config(name=f"t{number}", timeout_ms=1000)
               for number, t in enumerate((target, Primary()), 1)]
-    file = mux.write_secret(tmp_path / "conf", mux.config_text(groups))
+    file = write_secret(tmp_path / "conf", mux.config_text(groups))
     return muxctl("-f", file, *words, status=None)
 
 

@@ -10,11 +10,12 @@ import subprocess
 
 import pytest
 
-import mux
-import wire
-from daemon_util import assert_responds, wait_for
-from guide import explained
-from names import Names
+from harness import mux, wire
+from harness.guides.guide import explained
+from harness.host.process import Log, children, is_running
+from harness.mux.names import Names
+from harness.wait import wait_for
+from harness.wire.expect import assert_responds
 
 UID = "54321"
 AS_USER = ["setpriv", "--reuid", UID, "--regid", UID, "--clear-groups",
@@ -65,7 +66,7 @@ class Container:
              "--mount-proc", "sh", "-ec", SETUP, self.volume,
              pathlib.Path(mux.BINARY).parent, *AS_USER],
             stdin=subprocess.DEVNULL, stderr=subprocess.PIPE)
-        self.log = mux.Log(self.process.stderr)
+        self.log = Log(self.process.stderr)
 
     def wait_ready(self):
         """Returns the address of the UDP listener."""
@@ -75,7 +76,7 @@ class Container:
     @property
     def pid(self):
         """The daemon's PID outside the container."""
-        return mux.children(self.process.pid)[0]
+        return children(self.process.pid)[0]
 
     def run(self, *command):
         return subprocess.run(
@@ -134,11 +135,11 @@ def test_life_cycle(container, targets):
     assert_responds(address)
 
     # An orphan is reaped.
-    before = set(mux.children(container.pid))
+    before = set(children(container.pid))
     container.run("sh", "-c", "sleep 600 >/dev/null 2>&1 &")
-    orphan, = set(mux.children(container.pid)) - before
+    orphan, = set(children(container.pid)) - before
     os.kill(orphan, signal.SIGKILL)
-    wait_for(lambda: orphan not in mux.children(container.pid), "a zombie")
+    wait_for(lambda: orphan not in children(container.pid), "a zombie")
 
     # A reload follows the links to the new secret.
     wrong = wire.Key("unused.", bytes(range(32))).config()["key"]
@@ -182,7 +183,7 @@ def test_health_check_fails_without_workers(container, targets):
     container.wait_ready()
 
     def kill_and_ping():
-        for pid in filter(mux.is_running, mux.children(container.pid)):
+        for pid in filter(is_running, children(container.pid)):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
         done = container.run("/run/bin/ddns-muxctl", "-s", SOCKET, "ping")

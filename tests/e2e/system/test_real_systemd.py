@@ -5,15 +5,15 @@ import re
 
 import pytest
 
-import guide
-import mux
-import needs
-import systemd_host
-import wire
-from client import Tcp, Udp
-from daemon_util import assert_responds, wait_for
-from namespace import free_port, sh
-from target_util import update
+from harness import ROOT, mux, wire
+from harness.guides import guide, systemd_host
+from harness.host import needs
+from harness.host.files import write_secret
+from harness.host.namespace import free_port, sh
+from harness.wait import wait_for
+from harness.wire.client import Tcp, Udp
+from harness.wire.expect import assert_responds
+from harness.wire.updates import update
 
 pytestmark = [pytest.mark.slow, needs.namespaces]
 
@@ -71,7 +71,7 @@ def test_upgrade_with_a_typo_says_whether_the_daemon_runs(host, targets):
 
 def test_changed_credential_needs_a_restart(host, targets):
     def use_secret(key):
-        mux.write_secret(host.path("/etc/secret"), key.config()["key"])
+        write_secret(host.path("/etc/secret"), key.config()["key"])
     use_secret(wire.Key(wire.GOLDEN_KEY.name, bytes(range(1, 65))))
     override = host.path("/etc/systemd/system/ddns-mux.service.d/secret.conf")
     override.parent.mkdir()
@@ -203,7 +203,7 @@ def test_control_group_has_read_only_access(host, targets):
 @pytest.mark.parametrize("setting", ["stats_file", "status_page"])
 def test_documented_output_file_is_readable(host, targets, setting, document):
     """As in doc/MONITORING.md, the file is added while the daemon runs."""
-    text = (mux.ROOT / "doc" / document).read_text().replace(r"\(dq", '"')
+    text = (ROOT / "doc" / document).read_text().replace(r"\(dq", '"')
     path = re.search(rf'{setting} = "(.+)";', text)[1]
     one = targets("one")
     host.configure(one)

@@ -13,16 +13,15 @@ import subprocess
 
 import pytest
 
-import mux
-import namespace
-import needs
-import wire
-from client import TIMEOUT_S
-from daemon_util import assert_responds, proc_status, wait_for
-from expect import SIGNED, check
-from fake import Gate
-from mux import NO_DEADLINE, Mux, is_running
-from target_util import update
+from harness import mux, wire
+from harness.host import namespace, needs
+from harness.host.files import write_secret
+from harness.host.process import is_running, proc_status
+from harness.mux import NO_DEADLINE, Mux
+from harness.scripted.fake import Gate
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 XFR_THREADS = 4  # see src/worker/proxy/xfr_proxy.h
 FEATURES = mux.run("-V").stdout if mux.is_built() else ""
@@ -92,7 +91,7 @@ def test_workers_have_resource_limits(start, targets):
 def test_sandboxed_worker_can_log_to_a_file(targets, tmp_path):
     """Standard error is redirected to a regular file."""
     text = mux.config_text(targets("one"))
-    conf = mux.write_secret(tmp_path / "ddns-mux.conf", text)
+    conf = write_secret(tmp_path / "ddns-mux.conf", text)
     log = tmp_path / "log"
     ready = re.compile(r"listening on udp (\S+):(\d+)\n(?s:.*)notice: ready")
     with open(log, "wb") as out, subprocess.Popen(
@@ -227,7 +226,7 @@ class Secrets:
         return base64.b64encode(self.all[name]).decode()
 
     def file(self, name, text):
-        return str(mux.write_secret(self.directory / f"{name}.key", text))
+        return str(write_secret(self.directory / f"{name}.key", text))
 
     def key(self, name):
         return dict(name=f"{name}.example.", key=self.text(name))
@@ -257,9 +256,9 @@ def include_keys(daemon):
     """Moves the client keys into an included file."""
     text = daemon.file.read_text()
     line = next(line for line in text.splitlines() if "incoming_tsig" in line)
-    mux.write_secret(daemon.directory / "keys.inc", line + "\n")
-    mux.write_secret(daemon.file,
-                     text.replace(line, '@include "keys.inc"'))
+    write_secret(daemon.directory / "keys.inc", line + "\n")
+    write_secret(daemon.file,
+                 text.replace(line, '@include "keys.inc"'))
 
 
 def writable_memory(pid):

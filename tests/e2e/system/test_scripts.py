@@ -7,7 +7,8 @@ import subprocess
 
 import pytest
 
-from mux import ROOT, START_LIMIT
+from harness import ROOT
+from harness.mux import START_LIMIT
 
 BASE_UTILITIES = """sh awk cat cut date dirname echo fold grep mkdir sed sleep
     sort tail timeout tr xargs""".split()

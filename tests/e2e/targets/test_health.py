@@ -6,19 +6,20 @@ import time
 
 import pytest
 
-import fake
-import kea_updates
-import needs
-import wire
-from bad_responses import bad_mac
-from daemon_util import wait_for
-from expect import SIGNED, check
-from fake import FakeTarget, custom_reply, drop, healthy, ok, rcode, unsigned
-from mux import ENDLESS_MS, NO_DEADLINE, SHORT_MS
-from scripted_sync import fqdn
-from target_util import (AVAILABLE, DOWN, UP, always, count, full_backlog,
-                         send_logged, update)
-from wire import NOTAUTH, REFUSED, SERVFAIL, address, message, sign
+from harness import wire
+from harness.host import needs
+from harness.mux import AVAILABLE, ENDLESS_MS, NO_DEADLINE, SHORT_MS
+from harness.scripted import fake
+from harness.scripted.bad_responses import bad_mac
+from harness.scripted.fake import (FakeTarget, always, custom_reply, drop,
+                                   full_backlog, healthy, ok, rcode, unsigned)
+from harness.scripted.forwarding import DOWN, UP, count, send_logged
+from harness.scripted.sync import fqdn
+from harness.wait import wait_for
+from harness.wire import (NOTAUTH, REFUSED, SERVFAIL, address, kea_updates,
+                          message, sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.updates import update
 
 
 def wait_forwarded(daemon, client, label):

@@ -6,12 +6,15 @@ import socket
 
 import pytest
 
-import mux
-import needs
-from daemon_util import assert_responds, wait_for
-from names import RESOLVER, Names, target_status
-from namespace import free_port
-from servers import random_key
+from harness import mux
+from harness.host import needs
+from harness.host.files import write_secret
+from harness.host.namespace import free_port
+from harness.host.process import children, is_running
+from harness.mux.names import RESOLVER, Names, target_status
+from harness.real.keys import random_key
+from harness.wait import wait_for
+from harness.wire.expect import assert_responds
 
 
 @pytest.fixture(name="names")
@@ -130,15 +133,15 @@ def test_silent_resolver_delays_nothing_else(stack, targets, tmp_path):
     daemon.ctl("wait", "--timeout", "55", "b")
     assert_responds(daemon.udp)
     # One worker and one lookup: that of the previous generation is killed.
-    wait_for(lambda: len(mux.children(daemon.pid)) == 2, "processes remain")
-    children = mux.children(daemon.pid)
+    wait_for(lambda: len(children(daemon.pid)) == 2, "processes remain")
+    pids = children(daemon.pid)
     daemon.stop()
-    wait_for(lambda: not any(map(mux.is_running, children)), "a lookup remains")
+    wait_for(lambda: not any(map(is_running, pids)), "a lookup remains")
 
 
 def test_check_does_not_resolve(targets, names, tmp_path):
-    file = mux.write_secret(tmp_path / "conf",
-                            mux.config_text([by_name(*targets("a"))]))
+    file = write_secret(tmp_path / "conf",
+                        mux.config_text([by_name(*targets("a"))]))
     done = names.run(mux.BINARY, "-n", file)
     assert (done.returncode, done.stderr) == (0, "")
 
@@ -146,13 +149,13 @@ def test_check_does_not_resolve(targets, names, tmp_path):
 def test_long_host_name_needs_a_target_name(targets, tmp_path):
     group = by_name(*targets("a"), host="a" * 60 + ".example.org")
     del group["name"]
-    file = mux.write_secret(tmp_path / "c", mux.config_text([group]))
+    file = write_secret(tmp_path / "c", mux.config_text([group]))
     assert 'set "name"' in mux.run("-n", "-f", str(file)).stderr
 
 
 def test_check_warns_of_a_key_that_host_names_share(tmp_path):
     def is_warned(*targets):
-        done = mux.run("-n", "-f", mux.write_secret(
+        done = mux.run("-n", "-f", write_secret(
             tmp_path / "conf", mux.config_text(
                 [{"address": address, "tsig": key.config()}
                  for address, key in targets])))

@@ -5,12 +5,15 @@ import json
 import dns.query
 import dns.tsig
 
-import mux
-from daemon_util import wait_for
-from names import Names
-from namespace import free_port
-from servers import FORWARD, HOST, send_update
-from sync_rig import CLIENT_KEY, Link, data, eventually
+from harness import mux
+from harness.host.namespace import free_port
+from harness.mux.names import Names
+from harness.real import FORWARD, HOST
+from harness.real.keys import CLIENT_KEY
+from harness.real.link import Link
+from harness.real.messages import send_update
+from harness.real.zones import data
+from harness.wait import eventually, wait_for
 
 
 def test_replaced_server_is_found_and_filled(rig, stack, tmp_path):

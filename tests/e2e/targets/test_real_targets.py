@@ -6,11 +6,14 @@ import itertools
 
 import pytest
 
-import wire
-from client import Tcp
-from expect import SIGNED, check
-from server_group import HMACS
-from servers import BASE_CLASSES, FORWARD, HOST, Updater, random_key
+from harness import wire
+from harness.real import FORWARD, HOST
+from harness.real.group import HMACS
+from harness.real.keys import random_key
+from harness.real.kinds import BASE_CLASSES
+from harness.real.nsupdate import Updater
+from harness.wire.client import Tcp
+from harness.wire.expect import SIGNED, check
 
 CLIENT_KEYS = {a: random_key(f"client-{a}.", a) for a in HMACS}
 CLIENT_KEY = CLIENT_KEYS["hmac-sha256"]

@@ -5,13 +5,13 @@ import time
 
 import pytest
 
-import fake
-import wire
-from expect import SIGNED, check
-from fake import Gate, both, custom_reply, ok
-from mux import ENDLESS_MS, SHORT_MS
-from target_util import FAILED, conditional_update, update
-from wire import FORMERR, NOERROR, NOTAUTH
+from harness import wire
+from harness.mux import ENDLESS_MS, SHORT_MS
+from harness.scripted import fake
+from harness.scripted.fake import Gate, both, custom_reply, ok
+from harness.wire import FORMERR, NOERROR, NOTAUTH
+from harness.wire.expect import FAILED, SIGNED, check
+from harness.wire.updates import conditional_update, update
 
 
 def counters(daemon, target):

@@ -9,17 +9,18 @@ import types
 
 import pytest
 
-import fake
-import wire
-from bad_responses import UNACCEPTABLE
-from client import framed
-from expect import SIGNED, check, check_all
-from fake import (FakeTarget, Gate, both, byte_by_byte, custom_reply,
-                  disconnect, drop, ok, stream)
-from mux import ENDLESS_MS, LONG_DEADLINE, SHORT_MS, Mux
-from target_util import (FAILED, conditional_update, full_backlog, update,
-                         wait_up)
-from wire import NOTAUTH, REFUSED, rr, sign
+from harness import wire
+from harness.mux import ENDLESS_MS, LONG_DEADLINE, SHORT_MS, Mux
+from harness.scripted import fake
+from harness.scripted.bad_responses import UNACCEPTABLE
+from harness.scripted.fake import (FakeTarget, Gate, both, byte_by_byte,
+                                   custom_reply, disconnect, drop, full_backlog,
+                                   ok, stream)
+from harness.scripted.forwarding import wait_up
+from harness.wire import NOTAUTH, REFUSED, rr, sign
+from harness.wire.client import framed
+from harness.wire.expect import FAILED, SIGNED, check, check_all
+from harness.wire.updates import conditional_update, update
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 

@@ -8,18 +8,17 @@ import time
 
 import pytest
 
-import cases
-import fake
-import wire
-from bad_responses import IGNORED
-from client import TIMEOUT_S
-from daemon_util import assert_responds
-from expect import SIGNED, check, check_all
-from fake import bad_time, both, custom_reply, ok, unsigned
-from mux import NO_DEADLINE
-from target_util import (FAILED, H1, conditional_update, exchange, udp_env,
-                         update)
-from wire import FORMERR, NOTAUTH, REFUSED, golden, question, rr, sign
+from harness import wire
+from harness.mux import NO_DEADLINE
+from harness.scripted import cases, fake
+from harness.scripted.bad_responses import IGNORED
+from harness.scripted.fake import bad_time, both, custom_reply, ok, unsigned
+from harness.scripted.forwarding import exchange, udp_env
+from harness.wait import TIMEOUT_S
+from harness.wire import FORMERR, NOTAUTH, REFUSED, golden, question, rr, sign
+from harness.wire.expect import (FAILED, SIGNED, assert_responds, check,
+                                 check_all)
+from harness.wire.updates import H1, conditional_update, update
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.portable]
 

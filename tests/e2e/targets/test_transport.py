@@ -2,14 +2,15 @@
 """The choice between TCP and UDP towards a target."""
 import pytest
 
-import cases
-import kea_updates
-import wire
-from daemon_util import assert_responds, wait_for
-from expect import SIGNED, check
-from mux import ENDLESS_MS
-from target_util import full_backlog, send_logged, update
-from wire import NOERROR, address, message, sign
+from harness import wire
+from harness.mux import ENDLESS_MS
+from harness.scripted import cases
+from harness.scripted.fake import full_backlog
+from harness.scripted.forwarding import send_logged
+from harness.wait import wait_for
+from harness.wire import NOERROR, address, kea_updates, message, sign
+from harness.wire.expect import SIGNED, assert_responds, check
+from harness.wire.updates import update
 
 UDP_SIZE = 1232
 SIZES = [UDP_SIZE, UDP_SIZE + 1]

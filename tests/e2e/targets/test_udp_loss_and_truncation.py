@@ -5,15 +5,16 @@ import time
 
 import pytest
 
-import fake
-from bad_responses import IGNORED, UNACCEPTABLE
-from daemon_util import wait_for
-from expect import SIGNED, check, check_all
-from fake import Gate, after, both, by_transport, custom_reply, drop, ok
-from mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
-from target_util import (FAILED, conditional_update, exchange, udp_env, update,
-                         wait_up)
-from wire import REFUSED
+from harness.mux import ENDLESS_MS, LONG_DEADLINE, NO_DEADLINE, SHORT_MS
+from harness.scripted import fake
+from harness.scripted.bad_responses import IGNORED, UNACCEPTABLE
+from harness.scripted.fake import (Gate, after, both, by_transport,
+                                   custom_reply, drop, ok)
+from harness.scripted.forwarding import exchange, udp_env, wait_up
+from harness.wait import wait_for
+from harness.wire import REFUSED
+from harness.wire.expect import FAILED, SIGNED, check, check_all
+from harness.wire.updates import conditional_update, update
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 

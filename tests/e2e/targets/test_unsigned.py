@@ -5,16 +5,20 @@ import signal
 
 import pytest
 
-import wire
-from daemon_util import wait_for
-from expect import SIGNED, check
-from fake import NO_KEY, closed, custom_reply, disconnect, rcode
-from mux import SHORT_MS, muxctl
-from oracle import transferred_names
-from servers import FORWARD, HOST, Bind, Updater, random_key
-from target_util import conditional_update, update
-from wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN, message,
-                  question, sign)
+from harness import wire
+from harness.mux import SHORT_MS, muxctl
+from harness.real import FORWARD, HOST
+from harness.real.bind import Bind
+from harness.real.keys import random_key
+from harness.real.nsupdate import Updater
+from harness.scripted.fake import (NO_KEY, closed, custom_reply, disconnect,
+                                   rcode)
+from harness.wait import wait_for
+from harness.wire import (GOLDEN_KEY, NXDOMAIN, SERVFAIL, TXT, YXDOMAIN,
+                          message, question, sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.oracle import transferred_names
+from harness.wire.updates import conditional_update, update
 
 KEY = random_key("client.")
 

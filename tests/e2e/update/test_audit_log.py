@@ -4,13 +4,13 @@ import re
 
 import pytest
 
-import audit_lines
-import mux
-import wire
-from daemon_util import assert_responds, suspended, wait_for
-from fake import closed, drop, rcode
-from mux import ENDLESS_MS
-from wire import ZONE, address, message, rr, sign
+from harness import wire
+from harness.host.process import is_running, suspended
+from harness.mux import ENDLESS_MS, audit_lines
+from harness.scripted.fake import closed, drop, rcode
+from harness.wait import wait_for
+from harness.wire import ZONE, address, message, rr, sign
+from harness.wire.expect import assert_responds
 
 PTR, TXT, NONE, ANY = 12, 16, 254, 255
 
@@ -146,7 +146,7 @@ def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
                      in " ".join(daemon.ctl("status", status=None).split()),
                      "no recent problem")
             daemon.ctl("reload")
-            wait_for(lambda: not any(map(mux.is_running, old_workers)),
+            wait_for(lambda: not any(map(is_running, old_workers)),
                      "no exit")
     with daemon.tcp_client() as client:
         wait_for(lambda: client.exchange(hidden_change(24, greedy))[3] == 0,

@@ -7,15 +7,14 @@ import types
 
 import pytest
 
-import fake
-import kea_updates
-from expect import SIGNED, check
-from fake import FakeTarget, Gate, after, drop, ok, rcode
-from kea_updates import NO_RESULT, aggregate
-from mux import ENDLESS_MS, NO_RATE_LIMIT, SHORT_MS, Mux
-from wire import (FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
-                  REFUSED, SERVFAIL, YXDOMAIN, YXRRSET, ZONE, address, message,
-                  sign)
+from harness.mux import ENDLESS_MS, NO_RATE_LIMIT, SHORT_MS, Mux
+from harness.scripted import fake
+from harness.scripted.fake import FakeTarget, Gate, after, drop, ok, rcode
+from harness.wire import (FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
+                          REFUSED, SERVFAIL, YXDOMAIN, YXRRSET, ZONE, address,
+                          kea_updates, message, sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.kea_updates import NO_RESULT, aggregate
 
 pytestmark = [pytest.mark.tsan, pytest.mark.protocol]
 STRATEGIES = ["all", "available", "any", 2]

@@ -2,10 +2,10 @@
 """A key may have its own require_confirmation and unconfirmed."""
 import pytest
 
-import wire
-from expect import SIGNED, check
-from fake import drop
-from wire import SERVFAIL, ZONE, address, golden, sign
+from harness import wire
+from harness.scripted.fake import drop
+from harness.wire import SERVFAIL, ZONE, address, golden, sign
+from harness.wire.expect import SIGNED, check
 
 pytestmark = pytest.mark.protocol
 CERTBOT = wire.Key("certbot.example.", b"C" * 32)

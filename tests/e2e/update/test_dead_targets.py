@@ -1,12 +1,13 @@
 # SPDX-License-Identifier: ISC
 """Unresponsive targets neither grow memory nor delay other targets."""
-import wire
-from daemon_util import memory_kb, wait_for_counters
-from expect import check_all
-from fake import drop, ok
-from mux import ENDLESS_MS, NO_DEADLINE, NO_RATE_LIMIT
-from target_util import update
-from wire import address, golden, sign
+from harness import wire
+from harness.host.process import memory_kb
+from harness.mux import ENDLESS_MS, NO_DEADLINE, NO_RATE_LIMIT
+from harness.mux.stats import wait_for_counters
+from harness.scripted.fake import drop, ok
+from harness.wire import address, golden, sign
+from harness.wire.expect import check_all
+from harness.wire.updates import update
 
 FLOOD = 21000
 BATCH = 100

@@ -4,12 +4,11 @@ import time
 
 import pytest
 
-import kea_updates
-from expect import SIGNED
-from fake import Gate, after, ok, rcode
-from target_util import (DOWN, FAILED, expect_all, in_several_zones, no_timeout,
-                         numbered, numbers)
-from wire import NOERROR, YXDOMAIN
+from harness.scripted.fake import Gate, after, no_timeout, ok, rcode
+from harness.scripted.forwarding import DOWN
+from harness.wire import NOERROR, YXDOMAIN, kea_updates
+from harness.wire.expect import FAILED, SIGNED, expect_all
+from harness.wire.updates import in_several_zones, numbered, numbers
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 STRATEGIES = ["all", "available", "any", 2]

@@ -2,16 +2,15 @@
 """An update of a zone that is not synced fails on a scripted target."""
 import pytest
 
-import cases
-import fake
-import kea_updates
-import wire
-from daemon_util import wait_for_counters
-from expect import SIGNED
-from fake import drop, ok, rcode
-from mux import LONG_DEADLINE, SHORT_MS
-from target_util import DOWN, FAILED, expect_all, in_several_zones, numbered
-from wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN
+from harness import wire
+from harness.mux import LONG_DEADLINE, SHORT_MS
+from harness.mux.stats import wait_for_counters
+from harness.scripted import cases, fake
+from harness.scripted.fake import drop, ok, rcode
+from harness.scripted.forwarding import DOWN
+from harness.wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, kea_updates
+from harness.wire.expect import FAILED, SIGNED, expect_all
+from harness.wire.updates import in_several_zones, numbered
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 

@@ -2,10 +2,10 @@
 """Each target gets the updates of a name in their order."""
 import pytest
 
-from expect import SIGNED
-from fake import Gate
-from mux import ENDLESS_MS, NO_DEADLINE
-from target_util import expect_all, no_timeout, numbered, numbers
+from harness.mux import ENDLESS_MS, NO_DEADLINE
+from harness.scripted.fake import Gate, no_timeout
+from harness.wire.expect import SIGNED, expect_all
+from harness.wire.updates import numbered, numbers
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 

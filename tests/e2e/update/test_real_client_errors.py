@@ -3,11 +3,15 @@
 import dns.rdata
 import pytest
 
-from client import Tcp, Udp
-from daemon_util import wait_for
-from forwarding_rig import add, each_mode, query, rcode_of, send
-from servers import FORWARD, HOST, Bind, Knot, PowerDNS
-from sync_rig import CLIENT_KEYS, target
+from harness.real import FORWARD, HOST
+from harness.real.bind import Bind
+from harness.real.keys import CLIENT_KEYS
+from harness.real.knot import Knot
+from harness.real.messages import add, query, rcode_of, send
+from harness.real.powerdns import PowerDNS
+from harness.real.rig import each_mode, target
+from harness.wait import wait_for
+from harness.wire.client import Tcp, Udp
 
 
 @pytest.mark.parametrize("kind", [Bind, Knot])

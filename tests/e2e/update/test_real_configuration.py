@@ -14,16 +14,22 @@ from pathlib import Path
 
 import pytest
 
-import mux
-import needs
-from client import TIMEOUT_S, Tcp
-from forwarding_rig import add, each_mode, query, rcode_of, send
-from mux import muxctl
-from namespace import free_port
-from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
-                     key_text, random_key, unconfined, zone_file)
-from sync_rig import CLIENT_KEY, CLIENT_KEYS, data, target
-from wire import Key
+from harness import mux
+from harness.host import needs
+from harness.host.files import find_program, unconfined, write_secret
+from harness.host.namespace import free_port
+from harness.mux import muxctl
+from harness.real import FORWARD, HOST
+from harness.real.bind import Bind
+from harness.real.keys import CLIENT_KEY, CLIENT_KEYS, key_text, random_key
+from harness.real.knot import Knot
+from harness.real.messages import add, query, rcode_of, send
+from harness.real.powerdns import PowerDNS
+from harness.real.rig import each_mode, target
+from harness.real.zones import data, zone_file
+from harness.wait import TIMEOUT_S
+from harness.wire import Key
+from harness.wire.client import Tcp
 
 
 @needs.ptrace  # to find the daemon, which has no PID file
@@ -33,7 +39,7 @@ def test_original_configuration_is_accepted_as_an_operand(rig, stack):
     mux_port = free_port()
     directory = Path(stack.enter_context(tempfile.TemporaryDirectory()))
     directory.chmod(0o755)
-    file = mux.write_secret(directory / "mux.conf", mux.settings_text({
+    file = write_secret(directory / "mux.conf", mux.settings_text({
         "listen_udp": f"{HOST}:{mux_port}",
         "listen_tcp": f"{HOST}:{mux_port}",
         "require_confirmation": "all", "incoming_tsig": CLIENT_KEY.config(),
@@ -133,7 +139,7 @@ def test_named_key_is_read_from_a_file_of_several(stack, start, tmp_path,
         in zip(names, re.findall(r'secret:? "?([^"\n]+)', text)))
     if syntax == "dhcpd":
         text = text.replace("};", "}")
-    file = str(mux.write_secret(tmp_path / "keys", text))
+    file = str(write_secret(tmp_path / "keys", text))
     server = stack.enter_context(Knot(tmp_path / "knot", [back]))
     daemon = start([target(server, tsig={"name": back.name, "key_file": file})],
                    [{"name": front.name, "key_file": file}])

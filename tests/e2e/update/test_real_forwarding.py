@@ -6,12 +6,16 @@ import subprocess
 import dns.query
 import pytest
 
-import needs
-from client import TIMEOUT_S
-from forwarding_rig import add, each_mode, hosts, query, send
-from servers import (FORWARD, HOST, Bind, Knot, PowerDNS, find_program,
-                     random_key)
-from sync_rig import CLIENT_KEYS, target
+from harness.host import needs
+from harness.host.files import find_program
+from harness.real import FORWARD, HOST
+from harness.real.bind import Bind
+from harness.real.keys import CLIENT_KEYS, random_key
+from harness.real.knot import Knot
+from harness.real.messages import add, hosts, query, send
+from harness.real.powerdns import PowerDNS
+from harness.real.rig import each_mode, target
+from harness.wait import TIMEOUT_S
 
 
 def test_all_fails_if_a_target_rejects_the_key(rig, start):

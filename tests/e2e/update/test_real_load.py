@@ -7,12 +7,18 @@ from pathlib import Path
 import dns.message
 import pytest
 
-import needs
-from client import Tcp
-from forwarding_rig import (SLOW_MS, add, each_mode, frozen, hosts, query,
-                            rcode_of, send)
-from servers import FORWARD, HOST, Bind, Knot, PowerDNS, find_program, key_text
-from sync_rig import CLIENT_KEY, data, target
+from harness.host import needs
+from harness.host.files import find_program
+from harness.real import FORWARD, HOST
+from harness.real.bind import Bind
+from harness.real.keys import CLIENT_KEY, key_text
+from harness.real.knot import Knot
+from harness.real.messages import SLOW_MS, add, hosts, query, rcode_of, send
+from harness.real.powerdns import PowerDNS
+from harness.real.rig import each_mode, target
+from harness.real.server import frozen
+from harness.real.zones import data
+from harness.wire.client import Tcp
 
 
 class LargePowerDNS(PowerDNS):

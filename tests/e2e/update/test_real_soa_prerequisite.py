@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: ISC
 """Prerequisites on the SOA record, whose serial differs between servers."""
-from forwarding_rig import add, each_mode, hosts, query, response_to, send
-from servers import FORWARD, Knot
-from sync_rig import target
+from harness.real import FORWARD
+from harness.real.knot import Knot
+from harness.real.messages import add, hosts, query, response_to, send
+from harness.real.rig import each_mode, target
 
 
 def add_if_soa_is_unchanged(port, host):

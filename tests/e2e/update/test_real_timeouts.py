@@ -5,11 +5,13 @@ import time
 
 import pytest
 
-from client import Tcp, Udp
-from daemon_util import wait_for
-from forwarding_rig import add, frozen, rcode_of, send
-from servers import HOST, PowerDNS
-from sync_rig import data
+from harness.real import HOST
+from harness.real.messages import add, rcode_of, send
+from harness.real.powerdns import PowerDNS
+from harness.real.server import frozen
+from harness.real.zones import data
+from harness.wait import wait_for
+from harness.wire.client import Tcp, Udp
 
 
 @pytest.mark.parametrize("client_of", [Udp, Tcp])

@@ -3,10 +3,14 @@
 match decides where a request goes."""
 import pytest
 
-import mux
-from servers import (BASE_CLASSES, FORWARD, HOST, REVERSE4, ExportedKeaD2,
-                     free_port, send_update)
-from sync_rig import CLIENT_KEY, KEY, STATIC, data, lookup, values
+from harness import mux
+from harness.host.namespace import free_port
+from harness.real import FORWARD, HOST, REVERSE4
+from harness.real.kea import ExportedKeaD2
+from harness.real.keys import CLIENT_KEY, KEY
+from harness.real.kinds import BASE_CLASSES
+from harness.real.messages import lookup, send_update, values
+from harness.real.zones import STATIC, data
 
 BRANCH = "branch." + FORWARD  # STATIC has its delegation
 ZONES = [FORWARD, REVERSE4, BRANCH]

@@ -2,11 +2,12 @@
 """An update is forwarded only if enough of its targets are up to confirm it."""
 import pytest
 
-import fake
-import kea_updates
-from expect import SIGNED
-from target_util import DOWN, expect_all, no_timeout, send_logged, update
-from wire import NOERROR, SERVFAIL
+from harness.scripted import fake
+from harness.scripted.fake import no_timeout
+from harness.scripted.forwarding import DOWN, send_logged
+from harness.wire import NOERROR, SERVFAIL, kea_updates
+from harness.wire.expect import SIGNED, expect_all
+from harness.wire.updates import update
 
 pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 

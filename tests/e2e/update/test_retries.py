@@ -3,13 +3,12 @@
 Such a retry is coalesced with its original, while that one is undecided."""
 import pytest
 
-import audit_lines
-import fake
-import mux
-import wire
-from daemon_util import wait_for_counters
-from expect import SIGNED, check
-from wire import GOLDEN_KEY, ZONE, address, message, sign
+from harness import mux, wire
+from harness.mux import audit_lines
+from harness.mux.stats import wait_for_counters
+from harness.scripted import fake
+from harness.wire import GOLDEN_KEY, ZONE, address, message, sign
+from harness.wire.expect import SIGNED, check
 
 pytestmark = [pytest.mark.asan, pytest.mark.protocol]
 OTHER_KEY = wire.Key("other.", secret=bytes(range(100, 132)))

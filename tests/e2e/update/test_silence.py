@@ -8,16 +8,17 @@ import time
 
 import pytest
 
-import control_client
-import fake
-import wire
-from authority import ZoneServer, name_text
-from client import TIMEOUT_S
-from daemon_util import suspended, wait_for, wait_for_counters
-from expect import SIGNED, check
-from kea_updates import REVERSE
-from wire import (ANY, GOLDEN_KEY, NOERROR, NONE, SERVFAIL, ZONE, address,
-                  message, rr, sign)
+from harness import wire
+from harness.host.process import suspended
+from harness.mux import control_client
+from harness.mux.stats import wait_for_counters
+from harness.scripted import fake
+from harness.scripted.authority import ZoneServer, name_text
+from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import (ANY, GOLDEN_KEY, NOERROR, NONE, SERVFAIL, ZONE,
+                          address, message, rr, sign)
+from harness.wire.expect import SIGNED, check
+from harness.wire.kea_updates import REVERSE
 
 pytestmark = pytest.mark.protocol
 BRANCH = "other.test"  # with three workers, another one than FORWARD's has it

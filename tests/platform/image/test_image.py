@@ -10,16 +10,20 @@ import subprocess
 import urllib.request
 
 import containerfile
-import mux
-import needs
-import servers
-from daemon_util import wait_for
+from harness import ROOT, mux
+from harness.host import needs
+from harness.host.process import Log, children
+from harness.real import HOST
+from harness.real.keys import random_key
+from harness.real.messages import send_update
+from harness.real.powerdns import PowerDNS
+from harness.wait import wait_for
 
 pytestmark = needs.condition(
     containerfile.ROOTS.exists(),
     'no images: "sh tests/check.sh image" builds and tests them')
 
-MANUAL = (mux.ROOT / "doc/ddns-mux.8").read_text().split(".Sh CONTAINERS")[1]
+MANUAL = (ROOT / "doc/ddns-mux.8").read_text().split(".Sh CONTAINERS")[1]
 CONF, COMMANDS = re.findall(r"(?s)\.Bd -literal.*?\n(.*?)\.Ed", MANUAL)[:2]
 COMMANDS = COMMANDS.replace("\\e\n", "")
 
@@ -61,7 +65,7 @@ class RunningImage:
              script + START, "sh", *self.as_user,
              *json.loads(self.image["CMD"])],
             stdin=subprocess.DEVNULL, stderr=subprocess.PIPE)
-        self.log = mux.Log(self.process.stderr)
+        self.log = Log(self.process.stderr)
 
     def __enter__(self):
         return self
@@ -71,7 +75,7 @@ class RunningImage:
         print(self.log.tail())
 
     def run(self, *command):
-        pid, = mux.children(self.process.pid)
+        pid, = children(self.process.pid)
         subprocess.run(["nsenter", f"--target={pid}", "--mount", "--pid",
                         *self.as_user, *command], check=True,
                        timeout=2 * mux.START_LIMIT)
@@ -79,7 +83,7 @@ class RunningImage:
     def stop(self, signo):
         """Signals the first process, and returns its exit status."""
         if self.process.poll() is None:
-            for pid in mux.children(self.process.pid):
+            for pid in children(self.process.pid):
                 os.kill(pid, signo)
         return self.process.wait(mux.STOP_LIMIT)
 
@@ -100,19 +104,19 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
     etc = sources["/srv/ddns-mux"]
     keys = {}
     for name, file in re.findall(r'"(\S+)"; key_file = "(\S+)"', CONF):
-        keys[name] = servers.random_key(name)
+        keys[name] = random_key(name)
         (etc / file).write_text(keys[name].config()["key"])
 
     with contextlib.ExitStack() as stack:
         ns1, ns2 = (stack.enter_context(
-            servers.PowerDNS(tmp_path / name, [keys[f"mux-{name}."]]))
+            PowerDNS(tmp_path / name, [keys[f"mux-{name}."]]))
             for name in ("ns1", "ns2"))
         (etc / "ddns-mux.conf").write_text(
             CONF.replace('"ns1"', f'"ns1:{ns1.port}"')
             .replace('"ns2"', f'"ns2:{ns2.port}"'))
         subprocess.run(re.search("chgrp .*", COMMANDS)[0].replace(
             "/srv/ddns-mux", str(etc)), shell=True, check=True)
-        hosts = f"{servers.HOST} ns1 ns2\n"
+        hosts = f"{HOST} ns1 ns2\n"
         daemon = stack.enter_context(
             RunningImage("ddns-mux", "ddns-mux", sources, hosts))
         stack.enter_context(
@@ -123,7 +127,7 @@ def test_images_forward_repair_and_serve_metrics(tmp_path):
         daemon.run(*wait)
 
         with ns2.stopped():
-            assert servers.send_update(
+            assert send_update(
                 5320, keys["kea."], ["add www 60 A 192.0.2.1"]) == "NOERROR"
         daemon.run(*wait)
         for server in ns1, ns2:
