@@ -5,6 +5,8 @@
 
 #include <ctype.h>
 
+#include "lib/dns/reverse.h"
+
 #define FIXED_TEXT_MAX 32768 /* bytes, without the zones and the secret */
 /* The bytes for one zone: its name, the key's name twice, their lines, and
  * Kea's dns-servers, which has up to 13 lines of less than 100 bytes. */
@@ -188,16 +190,6 @@ export_format_knot(struct sbuf *out, const struct export_data *data)
 
 /* Kea */
 
-static bool
-is_reverse(const struct name *zone)
-{
-	static const struct name in_addr = {14, "\007in-addr\004arpa"};
-	static const struct name ip6 = {10, "\003ip6\004arpa"};
-
-	return name_is_subdomain(zone, &in_addr) ||
-	       name_is_subdomain(zone, &ip6);
-}
-
 #define KEA_REPEATED \
 	"Kea tries each entry of dns-servers three times. Repeating the " \
 	"entry lets updates survive an outage of about a minute."
@@ -230,7 +222,7 @@ add_kea_domains(struct sbuf *out, const struct export_data *data,
 	sbuf_addf(out, "  \"%s-ddns\": { \"ddns-domains\": [",
 	    of_reverse ? "reverse" : "forward");
 	for (i = 0; i < data->zones.count; i++) {
-		if (is_reverse(&data->zones.names[i]) != of_reverse)
+		if (reverse_is_zone(&data->zones.names[i]) != of_reverse)
 			continue;
 		sbuf_add(out, separator);
 		add_name(out, "\n    { \"name\": ", &data->zones.names[i],

@@ -74,9 +74,8 @@ reverse_parse(const struct name *name, struct addr *address)
 bool
 reverse_is_zone(const struct name *zone)
 {
-	struct name v4, v6;
+	static const struct name v4 = {14, "\007in-addr\004arpa"};
+	static const struct name v6 = {10, "\003ip6\004arpa"};
 
-	(void)name_from_text("in-addr.arpa", &v4);
-	(void)name_from_text("ip6.arpa", &v6);
 	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
 }

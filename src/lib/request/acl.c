@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "lib/dns/rdata.h"
+#include "lib/dns/reverse.h"
 
 /* The default max_records of a restricted key. It has room for the 32
  * concurrent updates of kea-dhcp-ddns. */
@@ -45,12 +46,7 @@ has_restricted_names(const struct conf_client *key)
 static bool
 is_limited_to_leases(const struct request *req)
 {
-	static const struct name ipv4 = {14, "\7in-addr\4arpa"};
-	static const struct name ipv6 = {10, "\3ip6\4arpa"};
-
-	return req->client->leases_only &&
-	       !name_is_subdomain(&req->msg.zone, &ipv4) &&
-	       !name_is_subdomain(&req->msg.zone, &ipv6);
+	return req->client->leases_only && !reverse_is_zone(&req->msg.zone);
 }
 
 /* Returns whether the server will test that a name is free, or has a DHCID
