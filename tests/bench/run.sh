@@ -8,7 +8,7 @@
 # Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
-#	    --transfer | --queries | --secondary | --sync | --burst | --leases
+#	    --secondary | --sync | --burst | --leases
 #
 # Not part of the test suite. doc/design/BENCHMARKS.md explains the results.
 
@@ -36,8 +36,7 @@ build_all >"$build/bench.log" 2>&1 || {
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
---kea | --repair | --fill | --compare | --transfer | --queries | --secondary | \
-    --sync | --burst | --leases)
+--kea | --repair | --fill | --compare | --secondary | --sync | --burst | --leases)
 	file=${1#--}.py
 	shift
 	;;
