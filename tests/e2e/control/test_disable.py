@@ -10,8 +10,6 @@ from harness.wait import wait_for
 from harness.wire.expect import assert_responds
 from harness.wire.updates import update
 
-pytestmark = pytest.mark.asan
-
 
 def test_disabled_target_is_skipped_until_enabled(controlled):
     """A disabled target gets no updates and is not required to confirm them. It

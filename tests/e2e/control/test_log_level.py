@@ -5,8 +5,6 @@ import pytest
 from harness.wait import wait_for
 from harness.wire.expect import assert_responds
 
-pytestmark = pytest.mark.asan
-
 
 def test_log_level_can_be_changed(controlled):
     daemon, *_ = controlled(options=())

@@ -6,8 +6,6 @@ import pytest
 from harness.mux import muxctl
 from harness.wire.expect import assert_responds
 
-pytestmark = pytest.mark.asan
-
 
 @pytest.mark.bsd_sandbox
 def test_reload_reports_its_result(controlled):

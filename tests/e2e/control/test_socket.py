@@ -22,7 +22,6 @@ from harness.mux.control_client import (REQUEST_SIZE, connect, ctl_json,
 from harness.wait import TIMEOUT_S
 from harness.wire.expect import assert_responds
 
-pytestmark = pytest.mark.asan
 NOBODY = 65534
 
 

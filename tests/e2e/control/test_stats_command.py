@@ -1,14 +1,10 @@
 # SPDX-License-Identifier: ISC
 """ddns-muxctl stats. For the values of the counters, see ../stats."""
-import pytest
-
 from harness import wire
 from harness.mux.control_client import ctl_json
 from harness.scripted.sync import add_address
 from harness.wait import wait_for
 from harness.wire.expect import assert_responds
-
-pytestmark = pytest.mark.asan
 
 
 def test_stats_prints_counters(controlled):

@@ -15,8 +15,6 @@ from harness.wait import wait_for
 from harness.wire import ZONE
 from harness.wire.expect import assert_responds
 
-pytestmark = pytest.mark.asan
-
 
 @pytest.mark.bsd_sandbox
 def test_status_reports_a_healthy_daemon(controlled):

@@ -11,8 +11,6 @@ from harness.scripted import fake
 from harness.scripted.sync import add_address
 from harness.wait import TIMEOUT_S, wait_for
 
-pytestmark = pytest.mark.asan
-
 
 def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     daemon = synced(pair)

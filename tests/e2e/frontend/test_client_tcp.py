@@ -17,7 +17,7 @@ from harness.wire import (BADKEY, BADSIG, BADTIME, FORMERR, NOTAUTH, SERVFAIL,
 from harness.wire.client import Closed, framed
 from harness.wire.expect import BARE, SIGNED, TSIG_ERROR, check, check_all
 
-pytestmark = [pytest.mark.asan, pytest.mark.bsd_sandbox, pytest.mark.protocol]
+pytestmark = [pytest.mark.bsd_sandbox, pytest.mark.protocol]
 PER_SOURCE, TOTAL, IN_FLIGHT = 10, 100, 16
 SLOW_ZONE = "slow.test"
 

@@ -12,7 +12,7 @@ from harness.wire import (ANY, BADKEY, BADSIG, BADTIME, BADTRUNC, CH, FORMERR,
                           golden, message, opt, rr, sign)
 from harness.wire.expect import BARE, SIGNED, TSIG_ERROR, check
 
-pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 KEYS = cases.algorithm_keys()
 LATE = SIGNED(NOTAUTH, BADTIME)
 BAD = TSIG_ERROR(BADSIG)

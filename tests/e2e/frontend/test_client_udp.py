@@ -15,7 +15,7 @@ from harness.wire import (A, ANY, CH, FORMERR, IN, NONE, NOTAUTH, NOTIMP,
                           golden, message, question, rr, sign)
 from harness.wire.expect import BARE, DROP, SIGNED, TSIG_ERROR, check
 
-pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 H1 = "h1." + wire.ZONE
 TO_ZONE = b"\xc0\x0c"  # a pointer to the first octet after the header
 

@@ -15,7 +15,7 @@ import pytest
 from harness import wire
 from harness.host import needs
 from harness.host.process import memory_kb
-from harness.mux import NO_DEADLINE, SHORT_MS
+from harness.mux import NO_DEADLINE, SHORT_MS, has_sanitizer
 from harness.mux.stats import wait_for_counters
 from harness.scripted import cases
 from harness.scripted.authority import ZoneServer
@@ -52,12 +52,12 @@ def resident_kb(daemon):
 @contextlib.contextmanager
 def flat_memory(daemon, more_kb=0):
     """Checks that the block grows resident memory by at most more_kb +
-    SLACK_KB."""
+    SLACK_KB. A sanitizer needs more, but should see hostile traffic."""
     before = resident_kb(daemon)
     yield
     after = resident_kb(daemon)
     print(f"resident: {before} kB, {after} kB")
-    assert after <= before + more_kb + SLACK_KB
+    assert has_sanitizer() or after <= before + more_kb + SLACK_KB
 
 
 def send_with_retry(client, make=lambda: update("h1"), key=wire.GOLDEN_KEY):

@@ -7,7 +7,7 @@ from harness.scripted import cases
 from harness.wire import NOTAUTH, REFUSED, golden, message, sign
 from harness.wire.expect import BARE, SIGNED, check
 
-pytestmark = [pytest.mark.asan, pytest.mark.portable, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 
 
 @pytest.fixture(scope="module", name="env")

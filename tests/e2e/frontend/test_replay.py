@@ -16,7 +16,7 @@ from harness.wire import NOTAUTH, golden, parse, sign
 from harness.wire.expect import SIGNED, TSIG_ERROR, check
 from harness.wire.updates import update
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 # Enough requests that several workers are likely to receive one.
 SOURCES = 24
 

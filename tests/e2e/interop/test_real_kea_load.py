@@ -154,7 +154,7 @@ def test_burst_of_leases_is_forwarded_at_once(launch, start, stack, tmp_path):
     assert count_registered(kea) == BURST
 
 
-@pytest.mark.timing
+@pytest.mark.native
 @pytest.mark.slow
 def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
                                                     tmp_path):
@@ -172,7 +172,7 @@ def test_distant_servers_register_a_burst_of_leases(launch, start, stack,
     assert count_registered(kea) >= BURST * 3 // 4
 
 
-@pytest.mark.timing
+@pytest.mark.native
 def test_exported_timeout_covers_a_distant_knot(launch, start, stack, tmp_path):
     """After a change, Knot delays an update that arrives in the next second of
     its clock by up to a second. About every other burst meets this."""

@@ -28,8 +28,6 @@ from harness.scripted.authority import Transfer, ZoneServer, name_text
 from harness.wire import ZONE
 from harness.wire.kea_updates import REVERSE
 
-pytestmark = pytest.mark.asan
-
 PASSWORD = "hunter2"
 CONFIG = {"Dhcp4": {
     "lease-database": {"password": PASSWORD},
@@ -188,8 +186,7 @@ def endless(sock):
 @pytest.mark.parametrize("command, response, error", [
     ("config-get", b"", "closed without a response"),
     ("config-get", endless, "too long"),
-    pytest.param("config-get", lambda sock: sock.recv(1), "timeout",
-                 marks=pytest.mark.timing),
+    ("config-get", lambda sock: sock.recv(1), "timeout"),
     ("config-get", f'{{"password" "{PASSWORD}"}}'.encode(), "malformed"),
     ("config-get", b"[" * 100000, "malformed"),
     ("config-get", success({"DhcpDdns": {}}), "socket of kea-dhcp4"),
@@ -210,7 +207,7 @@ def test_bad_response_gives_one_error(make_site, command, response, error):
     site.assert_unchanged()
 
 
-@pytest.mark.timing  # AddressSanitizer does not survive the limit
+@pytest.mark.native  # AddressSanitizer does not survive the limit
 @pytest.mark.parametrize("spare_mib", [1, 7, 13])
 def test_failed_allocation_ends_the_command(make_site, spare_mib):
     """The command runs as Kea's user, who can therefore lower its limits."""

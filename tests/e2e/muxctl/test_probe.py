@@ -14,8 +14,6 @@ from harness.scripted.fake import (by_transport, clock_ahead, custom_reply,
                                    drop, ok, unsigned)
 from harness.wire import NOTAUTH, REFUSED, ZONE, kea_updates
 
-pytestmark = pytest.mark.tsan
-
 
 def by_opcode(query, other):
     return lambda r: (query if r.msg.opcode == 0 else other)(r)

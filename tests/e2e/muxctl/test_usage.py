@@ -4,13 +4,9 @@ import pathlib
 import re
 import subprocess
 
-import pytest
-
 from harness import ROOT, mux
 from harness.mux import muxctl
 from harness.mux.control_client import ctl_json
-
-pytestmark = pytest.mark.asan
 
 
 def test_errors_are_json_too(controlled):

@@ -7,13 +7,10 @@ import subprocess
 import pytest
 
 from harness.host.process import proc_status
-from harness.mux import BINARY, has_sanitizer
+from harness.mux import BINARY
 
-pytestmark = pytest.mark.asan
+pytestmark = pytest.mark.native
 
-
-without_sanitizers = pytest.mark.skipif(
-    has_sanitizer(), reason="for a build without sanitizers")
 DIRECT = {"libcrypto", "libconfig", "libbsd", "libc"}
 # On Debian 13, libcrypto loads the two compression libraries.
 ALL_LOADED = DIRECT | {"libmd", "libseccomp", "linux-vdso", "ld-linux-x86-64",
@@ -27,7 +24,6 @@ def libraries(command, pattern):
             for name in re.findall(pattern, done.stdout, re.MULTILINE)}
 
 
-@without_sanitizers
 def test_only_expected_libraries_are_linked():
     """Every direct or indirect dependency adds attack surface. Jansson, for
     example, belongs only in ddns-muxctl."""
@@ -37,7 +33,6 @@ def test_only_expected_libraries_are_linked():
     assert {pathlib.Path(name).name for name in loaded} <= ALL_LOADED
 
 
-@without_sanitizers
 def test_reloads_do_not_enlarge_the_parent(start, targets):
     """Freeing one large block changes how glibc lays out the heap, which every
     later worker inherits. That once cost each process over 1.5 MB."""

@@ -47,7 +47,6 @@ def write_as_worker(daemon, worker, payload):
         os.close(pipe)
 
 
-@pytest.mark.asan
 @needs.ptrace
 @pytest.mark.parametrize("payload", [
     random.Random(1).randbytes(512), random.Random(2).randbytes(1 << 14),
@@ -89,7 +88,6 @@ def shut_tcp_down(sock):
         sock.shutdown(socket.SHUT_RDWR)
 
 
-@pytest.mark.asan
 @needs.ptrace
 @pytest.mark.parametrize("damage", [connect_udp, shut_tcp_down])
 def test_listeners_damaged_by_a_worker_are_restored(start, targets, damage):

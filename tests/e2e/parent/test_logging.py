@@ -8,8 +8,6 @@ import signal
 import socket
 import subprocess
 
-import pytest
-
 from harness import mux, wire
 from harness.host.files import write_secret
 from harness.mux import Mux
@@ -95,7 +93,6 @@ def forms(secret):
     return [whole, whole[:20], secret.hex(), secret.hex()[:32]]
 
 
-@pytest.mark.asan
 def test_secrets_are_not_in_the_log(stack):
     """Uses the debug level, with valid and invalid messages."""
     one = stack.enter_context(FakeTarget("one"))

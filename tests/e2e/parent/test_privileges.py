@@ -10,15 +10,12 @@ import signal
 import subprocess
 import sys
 
-import pytest
-
 from harness.host import needs
 from harness.host.process import is_running, proc_status
 from harness.wait import TIMEOUT_S, wait_for
 from harness.wire.expect import assert_responds
 
 
-@pytest.mark.asan
 @needs.root
 def test_privileges_are_dropped(start, targets):
     """Checks the real, effective, saved and file-system IDs and the
@@ -39,7 +36,6 @@ def test_privileges_are_dropped(start, targets):
     assert_responds(daemon.udp)
 
 
-@pytest.mark.asan
 def test_core_dumps_are_disabled(start, targets):
     daemon = start(targets("one"))
     for pid in [daemon.pid, *daemon.workers()]:

@@ -25,7 +25,6 @@ from harness.wire.client import Closed, Tcp, Udp
 from harness.wire.expect import SIGNED, assert_responds, check
 from harness.wire.updates import update
 
-pytestmark = pytest.mark.asan
 OTHER_KEY = Key("other.example.", b"o" * 32)
 PTRACE_SEIZE = 0x4206
 # Duration of the reload storm; tests/check.sh can select a longer one.
@@ -142,7 +141,6 @@ def test_changed_settings_are_logged(start, targets):
 
 
 @pytest.mark.parametrize("before, after", [(1, 3), (3, 1), (4, 2), (2, 5)])
-@pytest.mark.portable
 @pytest.mark.bsd_sandbox
 def test_number_of_workers_changes(start, targets, before, after):
     one, = targets("one")
@@ -156,7 +154,6 @@ def test_number_of_workers_changes(start, targets, before, after):
     assert_responds(daemon.tcp, Tcp)
 
 
-@pytest.mark.portable
 @pytest.mark.bsd_sandbox
 def test_listeners_change(start, targets):
     one, = targets("one")
@@ -387,7 +384,7 @@ def test_shutdown_stops_every_generation(start, targets):
     wait_exited(daemon, workers)
 
 
-@pytest.mark.timing
+@pytest.mark.native
 def test_shutdown_during_a_reload_is_quick(start, targets):
     """Large limits make the new workers slow to start, and the last to exit."""
     daemon = start(targets("one"), max_inflight_updates=30000,
@@ -466,7 +463,6 @@ def exchange_tcp(sender):
 @pytest.mark.parametrize("period_s", [
     pytest.param(0.01, id="brief"),
     pytest.param(0.05, id="under-load", marks=pytest.mark.storm)])
-@pytest.mark.tsan
 def test_reload_storm_loses_no_update(start, targets, period_s):
     """Repeats SIGHUP under load, varying targets, keys and workers, or with an
     invalid file. Every request gets a response, and no descriptor or zombie is

@@ -17,7 +17,6 @@ from harness.wire.updates import update
 DRAIN_S = 5  # time limit for a worker to complete in-flight updates
 
 
-@pytest.mark.asan
 @pytest.mark.parametrize("signo", [signal.SIGTERM, signal.SIGINT])
 def test_shutdown_completes_inflight_updates(start, targets, signo):
     one, = targets("one")
@@ -37,7 +36,6 @@ def test_shutdown_completes_inflight_updates(start, targets, signo):
     assert daemon.process.wait(TIMEOUT_S) == 0
 
 
-@pytest.mark.asan
 def test_shutdown_time_is_bounded(start, targets):
     """Shutdown does not wait for the timeout of an unresponsive target."""
     one, = targets("one", default=fake.drop)
@@ -50,7 +48,6 @@ def test_shutdown_time_is_bounded(start, targets):
         assert time.monotonic() - started < 30
 
 
-@pytest.mark.asan
 def test_idle_shutdown_is_quick(start, targets):
     daemon = start(targets("one"), workers=2)
     with daemon.tcp_client():  # an idle client must not delay shutdown
@@ -59,7 +56,6 @@ def test_idle_shutdown_is_quick(start, targets):
     assert time.monotonic() - started < DRAIN_S
 
 
-@pytest.mark.asan
 def test_signal_storm_is_survived(start, targets):
     """No process exits, and a later SIGCHLD is still handled."""
     daemon = start(targets("one"), workers=2, **NO_DEADLINE)

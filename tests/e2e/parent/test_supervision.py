@@ -95,8 +95,6 @@ def test_repeated_starts_leak_nothing(targets, tmp_path):
     assert sorted(os.listdir(tmp_path)) == ["ddns-mux.conf"]
 
 
-@pytest.mark.asan
-@pytest.mark.portable
 @pytest.mark.bsd_sandbox
 def test_killed_worker_is_replaced(start, targets):
     daemon = start(targets("one"), workers=2, **NO_DEADLINE)
@@ -110,8 +108,6 @@ def test_killed_worker_is_replaced(start, targets):
     assert old[1] in daemon.workers(), "healthy worker was restarted"
 
 
-@pytest.mark.asan
-@pytest.mark.portable
 def test_killed_worker_restarts_with_backoff(start, targets):
     """The delay doubles with each restart."""
     daemon = start(targets("one"), **NO_DEADLINE)
@@ -126,8 +122,6 @@ def test_killed_worker_restarts_with_backoff(start, targets):
         daemon.wait_log(f"worker 0: restarting in {delay} ms")
 
 
-@pytest.mark.asan
-@pytest.mark.portable
 def test_datagrams_wait_for_the_next_worker(start, targets):
     """The parent keeps the sockets open, so queued datagrams survive."""
     daemon = start(targets("one"), **NO_DEADLINE)

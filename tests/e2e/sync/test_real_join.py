@@ -32,6 +32,7 @@ PROMOTION_TRANSFERS_MAX = 10  # five passes
 PRODUCTION = "@ MX 10 h0\n" + "".join(f"h{n} A 192.0.2.{n}\n" for n in range(8))
 
 
+@pytest.mark.native
 @pytest.mark.slow
 def test_300000_leases_with_stamps_fill_an_empty_server(rig):
     """doc/design/SYNC.md 9 names this size. Its audit lines exceed what a

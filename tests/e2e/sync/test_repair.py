@@ -27,7 +27,7 @@ def fixture_third(stack):
 
 
 @pytest.mark.parametrize("transport", ["auto", "udp"])
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 @pytest.mark.bsd_sandbox
 def test_missed_updates_are_repaired(synced, pair, transport):
     daemon = synced([dict(s.config(), transport=transport) for s in pair])
@@ -39,7 +39,7 @@ def test_missed_updates_are_repaired(synced, pair, transport):
     daemon.ctl("wait")
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 @pytest.mark.bsd_sandbox
 def test_wiped_target_is_filled(synced, pair):
     daemon = synced(pair)
@@ -52,7 +52,7 @@ def test_wiped_target_is_filled(synced, pair):
     daemon.ctl("wait")
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 def test_restored_target_is_repaired(synced, pair):
     """A deleted name does not return, and its removal is logged."""
     daemon = synced(pair)
@@ -80,7 +80,7 @@ def interrupt_repair(daemon, server, rdata):
     server.stop()
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 @pytest.mark.parametrize("repair", ["none", "interrupted"])
 def test_update_fails_while_only_stale_targets_are_up(synced, pair, repair):
     """Updates of a name fail until the target with its current version is up,
@@ -288,7 +288,7 @@ def test_delayed_update_cannot_make_a_lost_one_fail(synced, pair):
     assert addresses(first) == [6]
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 def test_update_is_kept_when_its_response_is_lost(synced, pair):
     """The retry finds the name in use. The next read shows that the first
     attempt is the cause, so the client is told that it succeeded."""
@@ -336,7 +336,7 @@ def test_delayed_update_does_not_satisfy_a_prerequisite(synced, pair):
     assert "192.0.2.6" in "\n".join(first.content())
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 def test_name_with_ten_types_is_repaired(synced, pair, third):
     """One of the source targets has begun to refuse updates."""
     daemon = synced([*pair, third])
@@ -353,7 +353,7 @@ def test_name_with_ten_types_is_repaired(synced, pair, third):
 
 @pytest.mark.parametrize("settings", [LONG_DEADLINE, SYNCED],
                          ids=["plain", "synced"])
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 def test_only_one_of_two_clients_gets_a_name(start, pair, settings):
     """Of two simultaneous claims, the same one wins on both targets."""
     daemon = start(pair, **settings)
@@ -397,7 +397,7 @@ def test_delayed_update_at_the_repair_source_converges(synced, pair, third):
     assert addresses(first) == [6]
 
 
-@pytest.mark.sync_sample
+@pytest.mark.valgrind
 def test_down_target_is_removed_from_the_zone(synced, pair, third):
     first, second = pair
     daemon = synced([*pair, third])

@@ -5,6 +5,8 @@ import functools
 import json
 import struct
 
+import pytest
+
 from harness import mux, wire
 from harness.host.files import write_secret
 from harness.host.process import memory_kb
@@ -58,6 +60,7 @@ class Flooder(ZoneServer):
                 out.send(records)
 
 
+@pytest.mark.native
 def test_flood_is_bounded_and_fails_only_its_target(start, stack):
     one, two = (stack.enter_context(ZoneServer(name, [ZONE]))
                 for name in ("one", "two"))

@@ -192,6 +192,7 @@ def kinds_of_descriptors(daemon, pid):
     return collections.Counter(map(kind, links.values()))
 
 
+@pytest.mark.native
 @needs.ptrace
 def test_only_expected_descriptors_are_open(start, targets, tmp_path):
     lock = str(tmp_path / "pid")
@@ -272,7 +273,7 @@ def writable_memory(pid):
                 yield memory.read(end - start)
 
 
-@has_sandbox  # a sanitizer's allocator keeps what was freed
+@pytest.mark.native  # a sanitizer's allocator keeps what was freed
 @needs.ptrace
 def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
     """Each secret occurs once in the parsed configuration, and at most once
@@ -293,7 +294,7 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
             assert copies or form == "base64", f"{name} not found"
 
 
-@has_sandbox
+@pytest.mark.native
 @needs.ptrace
 def test_reload_erases_the_secrets_of_removed_keys(start, targets, tmp_path):
     """New workers are forked while the parent still has the old keys."""

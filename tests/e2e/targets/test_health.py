@@ -28,7 +28,6 @@ def wait_forwarded(daemon, client, label):
              f"{label} gets no updates")
 
 
-@pytest.mark.tsan
 @needs.raw_sockets
 def test_forged_icmp_error_only_triggers_a_probe(start, targets):
     """An off-path attacker can cause only a retransmission."""

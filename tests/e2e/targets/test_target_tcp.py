@@ -22,8 +22,6 @@ from harness.wire.client import framed
 from harness.wire.expect import FAILED, SIGNED, check, check_all
 from harness.wire.updates import conditional_update, update
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-
 
 @pytest.fixture(name="env")
 def fixture_env(stack):

@@ -20,8 +20,6 @@ from harness.wire.expect import (FAILED, SIGNED, assert_responds, check,
                                  check_all)
 from harness.wire.updates import H1, conditional_update, update
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan, pytest.mark.portable]
-
 
 TIMEOUT = 0.3
 

@@ -16,9 +16,6 @@ UDP_SIZE = 1232
 SIZES = [UDP_SIZE, UDP_SIZE + 1]
 
 
-@pytest.mark.asan
-@pytest.mark.tsan
-@pytest.mark.portable
 def test_signed_size_selects_the_transport(start, targets):
     """The size includes the TSIG of the individual target."""
     small, = targets("small")
@@ -38,9 +35,6 @@ def test_signed_size_selects_the_transport(start, targets):
             assert (copy.transport == "udp") == (len(copy.data) <= UDP_SIZE)
 
 
-@pytest.mark.asan
-@pytest.mark.tsan
-@pytest.mark.portable
 @pytest.mark.parametrize("transport", ["auto", "tcp"])
 def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
     one, = targets("one")
@@ -49,9 +43,6 @@ def test_tcp_is_used_unless_udp_is_configured(start, targets, transport):
     assert [r.transport for r in one.received] == ["tcp"]
 
 
-@pytest.mark.asan
-@pytest.mark.tsan
-@pytest.mark.portable
 def test_udp_is_used_if_tcp_is_refused(start, targets):
     """A probe detects this, so no update is sent over both transports."""
     one, = targets("one", tcp=False)

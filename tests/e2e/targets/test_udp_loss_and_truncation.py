@@ -16,8 +16,6 @@ from harness.wire import REFUSED
 from harness.wire.expect import FAILED, SIGNED, check, check_all
 from harness.wire.updates import conditional_update, update
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-
 
 # Target timeout in seconds; long enough for every expected response.
 TIMEOUT = 2.0

@@ -167,7 +167,7 @@ COSTLY = {  # the update section, and how often each connection repeats it
         rr(bytes([0xc0, len(message())]), TXT, ANY, 0)] * 240], 16)}
 
 
-@pytest.mark.timing
+@pytest.mark.native
 @pytest.mark.parametrize("load", COSTLY)
 def test_auditing_costs_little_more_than_forwarding(start, targets, stack,
                                                     load):

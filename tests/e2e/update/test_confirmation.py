@@ -16,7 +16,7 @@ from harness.wire import (FORMERR, NOERROR, NOTAUTH, NOTZONE, NXDOMAIN, NXRRSET,
 from harness.wire.expect import SIGNED, check
 from harness.wire.kea_updates import NO_RESULT, aggregate
 
-pytestmark = [pytest.mark.tsan, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 STRATEGIES = ["all", "available", "any", 2]
 LABELS = "abc"
 

@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Unresponsive targets neither grow memory nor delay other targets."""
+import pytest
+
 from harness import wire
 from harness.host.process import memory_kb
 from harness.mux import ENDLESS_MS, NO_DEADLINE, NO_RATE_LIMIT
@@ -13,6 +15,7 @@ FLOOD = 21000
 BATCH = 100
 
 
+@pytest.mark.native
 def test_flood_with_dead_targets_uses_bounded_memory(start, targets):
     """Updates beyond the in-flight limit are dropped and counted."""
     dead = targets("a", "b", default=drop)

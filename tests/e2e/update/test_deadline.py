@@ -10,7 +10,6 @@ from harness.wire import NOERROR, YXDOMAIN, kea_updates
 from harness.wire.expect import FAILED, SIGNED, expect_all
 from harness.wire.updates import in_several_zones, numbered, numbers
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
 STRATEGIES = ["all", "available", "any", 2]
 
 

@@ -12,8 +12,6 @@ from harness.wire import NOERROR, REFUSED, SERVFAIL, YXDOMAIN, kea_updates
 from harness.wire.expect import FAILED, SIGNED, expect_all
 from harness.wire.updates import in_several_zones, numbered
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-
 
 # A TCP client always gets a response, although "unconfirmed" is "silent"
 

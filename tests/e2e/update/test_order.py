@@ -7,8 +7,6 @@ from harness.scripted.fake import Gate, no_timeout
 from harness.wire.expect import SIGNED, expect_all
 from harness.wire.updates import numbered, numbers
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-
 
 @pytest.mark.parametrize("transport", ["udp", "tcp"])
 @pytest.mark.parametrize("strategy", ["available", "any"])

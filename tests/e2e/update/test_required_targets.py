@@ -9,8 +9,6 @@ from harness.wire import NOERROR, SERVFAIL, kea_updates
 from harness.wire.expect import SIGNED, expect_all
 from harness.wire.updates import update
 
-pytestmark = [pytest.mark.asan, pytest.mark.tsan]
-
 
 @pytest.mark.parametrize("strategy,up,code", [
     ("all", 2, SERVFAIL), ("available", 1, NOERROR), ("available", 0, SERVFAIL),

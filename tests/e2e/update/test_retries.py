@@ -10,7 +10,7 @@ from harness.scripted import fake
 from harness.wire import GOLDEN_KEY, ZONE, address, message, sign
 from harness.wire.expect import SIGNED, check
 
-pytestmark = [pytest.mark.asan, pytest.mark.protocol]
+pytestmark = pytest.mark.protocol
 OTHER_KEY = wire.Key("other.", secret=bytes(range(100, 132)))
 
 

@@ -262,7 +262,6 @@ def test_zone_that_another_has_starved_still_gets_servfail(start_site):
     assert site.attempt(BRANCH) == SERVFAIL
 
 
-@pytest.mark.asan
 def test_only_an_applied_update_restores_the_silence(start_site):
     site = start_site([ZONE], [BRANCH])
     server = site.servers[1]

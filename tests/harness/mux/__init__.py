@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Runs ddns-mux with a generated configuration and captures its log."""
 import contextlib
+import functools
 import os
 import pathlib
 import re
@@ -87,6 +88,7 @@ def is_built():
     return os.path.exists(BINARY)
 
 
+@functools.cache
 def has_sanitizer():
     """True if ddns-mux is built with AddressSanitizer or ThreadSanitizer."""
     return is_built() and bool(
