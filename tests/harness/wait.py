@@ -6,7 +6,8 @@ import time
 # Timeout for expected events; generous, because the host may be busy. Timing
 # checks and checks for silence use their own timeouts.
 TIMEOUT_S = 30.0
-POLL_S = 0.01
+# The pause between polls grows, because many conditions run a program.
+POLL_S, POLL_MAX_S, POLL_GROWTH = 0.01, 0.1, 1.1
 
 
 def remaining(deadline):
@@ -16,10 +17,11 @@ def remaining(deadline):
 def wait_for(condition, failure, timeout=TIMEOUT_S):
     """Polls until condition() is true, and returns its value. After timeout
     seconds, fails the test with the text failure."""
-    deadline = time.monotonic() + timeout
+    deadline, pause_s = time.monotonic() + timeout, POLL_S
     while not (found := condition()):
         assert time.monotonic() < deadline, f"after {timeout} s: {failure}"
-        time.sleep(POLL_S)  # there is no event to wait for
+        time.sleep(pause_s)  # there is no event to wait for
+        pause_s = min(POLL_GROWTH * pause_s, POLL_MAX_S)
     return found
 
 

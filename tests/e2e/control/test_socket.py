@@ -194,6 +194,7 @@ def test_idle_connection_is_closed(controlled):
         assert read_response(peer) == b""
 
 
+@pytest.mark.full
 def test_unresponsive_daemon_is_reported(start, targets):
     daemon = start(targets("one"), control_socket=True)
     os.kill(daemon.pid, signal.SIGSTOP)

@@ -26,7 +26,7 @@ from harness.wire.generator import NOW
 from harness.wire.known_differences import (DIFFERENCES, HALF_ZONES, MAX_FUDGE,
                                             SERVED_ZONES)
 
-pytestmark = pytest.mark.xdist_group("differential")
+pytestmark = [pytest.mark.full, pytest.mark.xdist_group("differential")]
 
 COUNT = 6000
 ACCEPTED = "accepted"

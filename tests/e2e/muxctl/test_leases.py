@@ -186,7 +186,8 @@ def endless(sock):
 @pytest.mark.parametrize("command, response, error", [
     ("config-get", b"", "closed without a response"),
     ("config-get", endless, "too long"),
-    ("config-get", lambda sock: sock.recv(1), "timeout"),
+    pytest.param("config-get", lambda sock: sock.recv(1), "timeout",
+                 marks=pytest.mark.full),
     ("config-get", f'{{"password" "{PASSWORD}"}}'.encode(), "malformed"),
     ("config-get", b"[" * 100000, "malformed"),
     ("config-get", success({"DhcpDdns": {}}), "socket of kea-dhcp4"),
@@ -223,6 +224,7 @@ def test_failed_allocation_ends_the_command(make_site, spare_mib):
     assert "too much memory" in found["error"]
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("size_mib, status", [(3, 0), (20, 2)])
 def test_memory_is_bounded_for_each_response(make_site, size_mib, status):
     """The command asks for the status often enough to exceed a total bound."""
@@ -235,6 +237,7 @@ def test_memory_is_bounded_for_each_response(make_site, size_mib, status):
     assert all("too much memory" in line for line in errors)
 
 
+@pytest.mark.full
 def test_memory_is_bounded_for_the_zones(make_site):
     """By compression, a record of 14 octets has two names of 255."""
     def transfer(r):
@@ -328,6 +331,7 @@ def test_change_during_the_prompt_is_respected(make_site, stack, change):
     assert forward_records() == before
 
 
+@pytest.mark.core(every=4)
 @pytest.mark.parametrize("later, is_sent", [
     (lease(HOST, "192.0.2.102"), False),
     (lease(HOST.rstrip("."), "192.0.2.101") | {"cltt": 2}, False),
@@ -367,6 +371,7 @@ def test_dhcid_stays_beside_a_record_that_was_added_by_hand(make_site):
     assert site.types() == {"TXT", "DHCID"}
 
 
+@pytest.mark.core(every=2)
 @pytest.mark.parametrize("fault", [fake.rcode(wire.REFUSED), fake.drop],
                          ids=["refuses", "drops"])
 def test_broken_zone_does_not_stop_the_others(make_site, fault):
@@ -405,6 +410,7 @@ def test_syslog_has_only_the_address_that_is_replaced(make_site, tmp_path):
         f"{HOST} 1200 IN A {ADDRESS}"]
 
 
+@pytest.mark.core(every=2)
 @pytest.mark.parametrize("fault, cause", [
     (fake.rcode(wire.REFUSED), "REFUSED"), (fake.drop, "no valid response")],
     ids=["refuses", "drops"])
@@ -438,6 +444,7 @@ def test_repair_waits_only_for_a_syslog_that_reads(make_site, tmp_path, reader):
 REMOTE = dict(sources="192.0.2.21")
 
 
+@pytest.mark.core(every=4)
 @pytest.mark.parametrize("admin, kea, error", [
     ({}, {}, 'give its key types = [ "default", "DHCID" ]'),
     ({}, dict(types=["default", "DHCID"]), None),

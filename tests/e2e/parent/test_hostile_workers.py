@@ -146,6 +146,7 @@ def test_stderr_of_a_worker_goes_through_the_parent(start, targets, shim):
 LOG_BURST, LOG_RATE = 64_000_000, 1_000_000
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("kind, fd", [(b"\x81", 0), (b"\3", 0), (b"x", 2)],
                          ids=["audit", "info", "stderr"])
 def test_log_flood_of_a_worker_is_bounded(start, targets, shim, kind, fd):

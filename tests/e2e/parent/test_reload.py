@@ -459,6 +459,7 @@ def exchange_tcp(sender):
     raise AssertionError("connection closed repeatedly")
 
 
+@pytest.mark.core(every=2)
 @needs.ptrace
 @pytest.mark.parametrize("period_s", [
     pytest.param(0.01, id="brief"),

@@ -297,6 +297,7 @@ def test_replays_are_counted(start, targets, stats):
 # Gauges
 
 
+@pytest.mark.full
 def test_target_up_follows_health(start, targets, stats):
     one, two = targets("one", "two")
     two.default = two.own_default = drop
@@ -376,6 +377,7 @@ def test_target_clock_skew_is_reported(start, targets, stats):
 # Worker exits
 
 
+@pytest.mark.full
 @pytest.mark.bsd_sandbox
 def test_counters_outlive_their_worker(start, targets, stats):
     one, = targets("one")

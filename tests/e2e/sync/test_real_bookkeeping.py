@@ -63,7 +63,7 @@ def test_invalid_version_is_reported_and_not_believed(rig, case):
     rig.verify(daemon)
 
 
-@pytest.mark.core
+@pytest.mark.core(every=4)
 @pytest.mark.parametrize("wildcard", [
     "* CNAME www\n", "* CNAME gone\n", "* CNAME example.net.\n",
     '* TXT "v=spf1 -all"\n* A 192.0.2.80\n'],

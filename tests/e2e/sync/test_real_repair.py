@@ -11,7 +11,7 @@ from harness.real.zones import data
 from harness.wait import eventually
 
 
-@pytest.mark.core
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("holder, stale", [
     ("bind", KINDS), ("signed-bind", SIGNED_KINDS), ("bind", ("inline-bind",))],
     ids=["unsigned", "signed", "inline-signed"])
@@ -38,7 +38,7 @@ def test_long_txt_string_loaded_by_pdnsutil_is_repaired(rig):
     rig.verify(daemon)
 
 
-@pytest.mark.core
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("kind, rtype, rdata", [
     ("pdns", "LUA", "A \"pickrandom({'192.0.2.1','192.0.2.2'})\""),
     ("pdns", "ALIAS", "www.example.net."),

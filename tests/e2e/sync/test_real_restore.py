@@ -43,7 +43,6 @@ def test_wiped_targets_are_filled(rig, source, wiped):
     rig.converge(daemon)
 
 
-@pytest.mark.core
 def test_target_wiped_again_during_its_fill_destroys_nothing(rig):
     records = "".join(f"h{n} A 192.0.2.1\n" for n in range(1500))
     daemon, _, wiped = rig.start("bind", "knot", records=records)

@@ -24,7 +24,7 @@ KEA_TIMEOUT_MS = 4000  # as exported
 # RCODEs and stamps
 
 
-@pytest.mark.core
+@pytest.mark.core(every=2)
 @pytest.mark.parametrize("kinds", [SIGNED_KINDS, ("inline-bind",) * 2],
                          ids=["signed", "inline-signed"])
 def test_rapid_updates_of_one_name_get_the_right_rcodes(rig, kinds):

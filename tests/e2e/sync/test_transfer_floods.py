@@ -60,6 +60,7 @@ class Flooder(ZoneServer):
                 out.send(records)
 
 
+@pytest.mark.full
 @pytest.mark.native
 def test_flood_is_bounded_and_fails_only_its_target(start, stack):
     one, two = (stack.enter_context(ZoneServer(name, [ZONE]))

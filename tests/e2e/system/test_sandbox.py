@@ -294,6 +294,7 @@ def test_memory_has_no_stray_secrets(stack, targets, tmp_path):
             assert copies or form == "base64", f"{name} not found"
 
 
+@pytest.mark.full
 @pytest.mark.native
 @needs.ptrace
 def test_reload_erases_the_secrets_of_removed_keys(start, targets, tmp_path):

@@ -82,7 +82,7 @@ def test_core_requires_no_other_servers_or_clients(run, tmp_path):
 
 
 @pytest.mark.parametrize("option, failing, last", [
-    ("", "build", "build"), ("", "unit", "e2e-core"),
+    ("", "build", "build"), ("", "unit", "e2e-core"), ("", "demo", "e2e-core"),
     ("--full", "build", "build"), ("--full", "unit", "analyse"),
     ("--full", "analyse", "analyse"), ("--release", "musl", "faults")])
 def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
@@ -93,6 +93,14 @@ def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
     assert (done.returncode, steps[-1]) == (1, last)
     assert done.stdout.endswith(
         f"\n{len(steps) - 1} passed, 1 failed, 0 skipped\n")
+
+
+@pytest.mark.parametrize("step", ["demo", "unit", "e2e_core"])
+def test_step_whose_shell_exits_fails_the_run(run, tmp_path, step):
+    override(tmp_path / "tests/check.sh", {
+        r"(install_for|step_\w+)": "true", f"step_{step}": "exit"})
+    done = run("check.sh")
+    assert done.returncode == 1 and "has no result" in done.stdout
 
 
 def test_time_limit_ends_a_program_and_its_children(run):

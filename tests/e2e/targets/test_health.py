@@ -66,6 +66,7 @@ UNRESPONSIVE = {
 }
 
 
+@pytest.mark.core(every=4)
 @pytest.mark.parametrize("need", ["available", "any", 2])
 @pytest.mark.parametrize("case", UNRESPONSIVE)
 def test_down_target_is_logged_once_and_skipped(start, targets, case, need):

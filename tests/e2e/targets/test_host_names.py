@@ -62,6 +62,7 @@ def test_restarted_worker_has_the_address(stack, targets, names):
     wait_up(daemon)
 
 
+@pytest.mark.full
 def test_addresses_are_tried_in_turn(stack, targets, names):
     names.set(ns="127.0.0.3 ::1 127.0.0.2")
     daemon = stack.enter_context(

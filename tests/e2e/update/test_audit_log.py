@@ -117,6 +117,7 @@ def hidden_change(number, key, count=5000, tail=b""):
                          address(f"real{number}.{ZONE}")]), key)
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("stalled, workers", [
     ("parent", 1), ("reader", 1), ("reader", 3)])
 def test_no_change_is_forwarded_without_its_line(start, targets, stalled,
@@ -167,6 +168,7 @@ COSTLY = {  # the update section, and how often each connection repeats it
         rr(bytes([0xc0, len(message())]), TXT, ANY, 0)] * 240], 16)}
 
 
+@pytest.mark.full
 @pytest.mark.native
 @pytest.mark.parametrize("load", COSTLY)
 def test_auditing_costs_little_more_than_forwarding(start, targets, stack,
@@ -200,6 +202,7 @@ def test_update_whose_lines_can_never_fit_is_refused(start, targets):
     assert not records_at_exit(daemon) and not one.received
 
 
+@pytest.mark.full
 @pytest.mark.parametrize("stalled", ["parent", "reader"])
 def test_other_lost_lines_are_counted_and_reported(start, stack, stalled):
     """Updates get their responses while the queues are full. They fail at once,

@@ -15,6 +15,7 @@ FLOOD = 21000
 BATCH = 100
 
 
+@pytest.mark.full
 @pytest.mark.native
 def test_flood_with_dead_targets_uses_bounded_memory(start, targets):
     """Updates beyond the in-flight limit are dropped and counted."""

@@ -51,6 +51,7 @@ def fixture_site(stack, start, targets):
     return lambda **settings: HeldUpdates(stack, start, targets, **settings)
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("workers", [1, 3])
 @pytest.mark.parametrize("rcode", [wire.NOERROR, wire.REFUSED])
 def test_retries_cause_one_write(site, workers, rcode):

@@ -172,6 +172,7 @@ def drops_packets(server, *_):
 FAULTS = not_loaded, writes_fail, writes_hang, stopped, drops_packets
 
 
+@pytest.mark.core(every=7)
 @pytest.mark.parametrize("zone, faults", [
     pytest.param(zone, faults, id="-".join(
         [zone, *(fault.__name__ for fault in faults)])) for zone, *faults in [
@@ -203,6 +204,7 @@ def assert_silence_ends(site, zone):
     site.daemon.wait_log(f"zone={zone}.* keeps failing while others work")
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("fault", FAULTS)
 @pytest.mark.parametrize("zone", [BRANCH, REVERSE])
 def test_zone_that_fails_alone_gets_servfail(start_site, zone, fault):
@@ -230,6 +232,7 @@ def test_report_may_have_more_zones_than_it_lists(start_site):
     assert_silence_ends(site, BRANCH)
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_only_forward_zone_stays_silent(start_site, fault):
     site = start_site([REVERSE], [ZONE])
@@ -237,6 +240,7 @@ def test_only_forward_zone_stays_silent(start_site, fault):
     assert site.retry(LONG_FAULT_S, ZONE) is None
 
 
+@pytest.mark.core(every=3)
 @pytest.mark.parametrize("fault", FAULTS)
 def test_fault_of_all_forward_zones_stays_silent(start_site, fault):
     site = start_site(SITES["branch"])
