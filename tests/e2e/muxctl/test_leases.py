@@ -121,8 +121,8 @@ class LeaseSite:
         return {line.split()[3] for server in self.servers
                 for line in server.content()} - {"NS"}
 
-    def run(self, *options, status):
-        return muxctl(*self.words, *options, status=status, timeout=LIMIT_S)
+    def run(self, *options, status, timeout=LIMIT_S):
+        return muxctl(*self.words, *options, status=status, timeout=timeout)
 
     def assert_unchanged(self):
         assert self.types() == {"A", "PTR", "DHCID"}
@@ -258,7 +258,8 @@ def test_memory_is_bounded_for_the_zones(make_site):
     site = make_site()
     server = site.servers[1]
     server.default = transfer
-    (line,) = site.run(*REPAIR, status=2).stderr.splitlines()
+    done = site.run(*REPAIR, status=2, timeout=mux.FLOOD_LIMIT_S)
+    (line,) = done.stderr.splitlines()
     assert "too much memory" in line
     site.assert_unchanged()
 

@@ -79,21 +79,23 @@ def test_flood_is_bounded_and_fails_only_its_target(start, stack):
     assert "too large to compare" in found["flooder"]
 
 
-def run_against(stack, tmp_path, target, *words):
+def run_against(stack, tmp_path, target, *words, **options):
     """Runs ddns-muxctl on that target and an empty one."""
     groups = [stack.enter_context(t).config(name=f"t{number}", timeout_ms=1000)
               for number, t in enumerate((target, Primary()), 1)]
     file = write_secret(tmp_path / "conf", mux.config_text(groups))
-    return muxctl("-f", file, *words, status=None)
+    return muxctl("-f", file, *words, status=None, **options)
 
 
 def test_muxctl_reports_a_flood(stack, tmp_path):
     done = run_against(stack, tmp_path, Flooder(new_contact, FLOOD),
-                       "sync", ZONE, "--from", "t1", "--yes")
+                       "sync", ZONE, "--from", "t1", "--yes",
+                       timeout=mux.FLOOD_LIMIT_S)
     line, = done.stderr.splitlines()
     assert done.returncode == 2 and "t1: too large to compare" in line
 
 
+@pytest.mark.native
 def test_many_records_of_one_name_take_little_time(stack, tmp_path):
     """Inserting each into a sorted list would take minutes."""
     count = 100_000

@@ -22,6 +22,8 @@ BINARY = os.environ.get("DDNS_MUX", str(ROOT / "build" / "ddns-mux"))
 CTL = str(pathlib.Path(BINARY).parent / "ddns-muxctl")
 WORKERS = int(os.environ.get("DDNS_MUX_WORKERS", "1"))  # unless a test says
 START_LIMIT = STOP_LIMIT = 2 * TIMEOUT_S
+# For a command that fills its memory, which is slow under ThreadSanitizer.
+FLOOD_LIMIT_S = 8 * TIMEOUT_S
 CTL_POLL_S = 0.05
 
 # Tests use the default limits of ddns-mux, unless they need one of these.
