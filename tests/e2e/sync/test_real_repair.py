@@ -3,9 +3,12 @@
 (doc/design/SYNC.md 2, rule 5)."""
 import pytest
 
+from harness.host import needs
 from harness.real import CHILD, FORWARD
 from harness.real.kea import claim
 from harness.real.kinds import KINDS
+from harness.real.rig import target
+from harness.real.server import reconfigure
 from harness.real.sync_cases import BEFORE, CHANGES, SIGNED_KINDS
 from harness.real.zones import data
 from harness.wait import eventually
@@ -104,3 +107,45 @@ def test_thousands_of_removed_records_are_all_logged(rig):
     removed = before - data(stale)
     assert len(removed) == 3000
     eventually(lambda: daemon.removed(stale), removed)
+
+
+@needs.ipv6
+def test_target_at_an_ipv6_address_is_filled(rig):
+    source, wiped = rig.add("pdns"), rig.add("knot")
+    reconfigure(wiped, "{host}@{port}", "[{host}@{port}, ::1@{port}]")
+    daemon = rig.default_daemon(True, [
+        target(source), target(wiped, address=f"[::1]:{wiped.port}")])
+    wiped.wipe()
+    daemon.ctl("wait")
+    rig.verify()
+    daemon.ctl("compare", FORWARD)
+
+
+@pytest.mark.parametrize("has_source", [False, True],
+                         ids=["no-source", "edit-source"])
+def test_each_server_keeps_its_own_apex_ns_records(rig, has_source):
+    """They cause no conflict, and only "compare" shows them. The NS records of
+    a delegation are repaired."""
+    def own_ns(server):
+        return f"{FORWARD} 3600 NS {server.name}.example.net."
+
+    def assert_only_own_ns_differs():
+        daemon.wait()
+        daemon.ctl("status")
+        for server in rig.servers:
+            assert data(server) == data(rig.control) | {own_ns(server)}
+
+    first, *others = map(rig.add, KINDS)
+    for server in others:
+        server.edit(f"add {own_ns(server)}")
+    daemon, *_ = rig.quick_start() if has_source else rig.start()
+    first.edit(f"add {own_ns(first)}")
+    with daemon.without_hints(*others):
+        daemon.update("add branch 3600 NS ns.example.net.")
+    assert_only_own_ns_differs()
+
+    differences = daemon.command("compare", FORWARD, status=1)
+    for server in rig.servers:
+        assert f"{server.name}.example.net." in differences
+    daemon.sync_from(first)
+    assert_only_own_ns_differs()

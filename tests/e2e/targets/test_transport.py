@@ -3,6 +3,7 @@
 import pytest
 
 from harness import wire
+from harness.host import needs
 from harness.mux import ENDLESS_MS
 from harness.scripted import cases
 from harness.scripted.fake import full_backlog
@@ -80,3 +81,15 @@ def test_tcp_is_used_once_it_becomes_available(start, targets, shim):
             shim.mono_s += 31
             send_logged(daemon, client)
         assert one.received[-1].transport == "tcp"
+
+
+@needs.ipv6
+@pytest.mark.parametrize("transport", ["udp", "tcp"])
+def test_targets_of_both_address_families_confirm(start, targets, transport):
+    servers = targets("four") + targets("six", host="::1")
+    daemon = start([server.config(transport=transport) for server in servers],
+                   require_confirmation="all")
+    assert_responds(daemon.udp)
+    for server in servers:
+        assert {(r.transport, r.peer[0]) for r in server.received} == {
+            (transport, server.host)}

@@ -20,7 +20,7 @@ from harness import LIVE, wire
 from harness.host.namespace import free_port
 from harness.mux import ENDLESS_MS
 from harness.wait import TIMEOUT_S, remaining
-from harness.wire.client import framed
+from harness.wire.client import family, framed
 
 FOREIGN_KEY = wire.Key("foreign.example.", b"f" * 32)
 NO_KEY = types.SimpleNamespace(whole=None)  # for an unsigned target
@@ -268,11 +268,11 @@ class Gate:
 
 class FakeTarget:
     def __init__(self, label, default=ok, key=None, udp=True, tcp=True,
-                 port=0, separate_own=True):
+                 port=0, separate_own=True, host="127.0.0.1"):
         """With separate_own, the mux's own requests go to self.own instead of
         self.received, and own_default handles them. Health checks are always
         treated that way."""
-        self.label, self.default = label, default
+        self.label, self.default, self.host = label, default, host
         self.separate_own = separate_own
         key = key or wire.Key(f"mux-{label}.example.",
                               label.encode() * 8 + bytes(32))
@@ -291,24 +291,25 @@ class FakeTarget:
     def _bind(self):
         """Binds UDP and TCP to one port. The kernel refuses traffic on a
         disabled transport."""
-        self.udp = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.udp = socket.socket(family(self.address), socket.SOCK_DGRAM)
         self.udp.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 22)
         self.udp.bind(self.address)
-        self.listener = socket.socket()
+        self.listener = socket.socket(family(self.address))
         self.listener.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
         self.listener.bind(self.address)
         if self._has_tcp:
             self.listener.listen(128)
         if not self._has_udp:  # keeps the port, but refuses datagrams
-            self.udp.connect(("127.0.0.1", 1))
+            self.udp.connect((self.host, 1))
 
     @property
     def address(self):
-        return "127.0.0.1", self.port
+        return self.host, self.port
 
     def config(self, **more):
         """This target's group in the configuration."""
-        group = dict(name=self.label, address=f"127.0.0.1:{self.port}")
+        host = f"[{self.host}]" if ":" in self.host else self.host
+        group = dict(name=self.label, address=f"{host}:{self.port}")
         if self.key:
             group["tsig"] = self.configured_key.config()
         else:
