@@ -10,7 +10,7 @@ import runpy
 import sys
 
 del sys.argv[0]
-TESTS = pathlib.Path(__file__).resolve().parents[1]
+HARNESS = pathlib.Path(__file__).resolve().parent
 SCRIPT = pathlib.Path(sys.argv[0]).resolve()
-sys.path[:0] = [str(SCRIPT.parent), str(TESTS)]
+sys.path[:0] = [str(SCRIPT.parent), str(HARNESS.parent)]
 runpy.run_path(str(SCRIPT), run_name="__main__")
