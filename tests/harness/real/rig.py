@@ -19,7 +19,8 @@ from harness.real.keys import CLIENT_KEY, CLIENT_KEYS, KEY, random_key
 from harness.real.kinds import RIG_CLASSES
 from harness.real.link import Link
 from harness.real.messages import lookup, send_update
-from harness.real.zones import CHILD_STATIC, STATIC, canonical, data, serial
+from harness.real.zones import (CHILD_STATIC, STATIC, canonical, data, serial,
+                                without_metadata)
 from harness.wait import TIMEOUT_S, eventually, wait_for
 
 # README's quick start, which leaves the timeouts at their defaults.
@@ -216,7 +217,7 @@ class Rig:
 
     def default_daemon(self, sync=False, groups=None, keys=CLIENT_KEYS,
                        **settings):
-        """A ddns-mux with its default limits and timeouts, and without links.
+        """A plain Mux, with the default limits and timeouts, and without links.
         Like a server, it has one port for UDP and TCP."""
         if sync:
             settings["sync_zones"] = [FORWARD]
@@ -279,7 +280,7 @@ class Rig:
             return all(key["state"] == "OK" for key in status["keys"])
 
         for server in self.servers:
-            assert data(server) == data(self.control)
+            assert without_metadata(server.axfr()) == self.control.axfr()
         daemon.ctl("wait")
         # The update that clears an error may be reported 0.1 s later.
         wait_for(has_no_key_error, "the status shows an error of a key")
