@@ -386,6 +386,8 @@ def test_names_in_mixed_case(dhcp):
 
 
 def many_leases(dhcp, names):
+    """For native tests: each request to Kea allocates 64 MiB, which is slow
+    under a sanitizer."""
     kea = dhcp.enter(Kea6(dhcp.d2.port))
     dhcp.keas = [kea]
     for number, name in enumerate(names, 1000):
@@ -393,6 +395,7 @@ def many_leases(dhcp, names):
     return kea
 
 
+@pytest.mark.native
 @needs.ipv6
 def test_stalled_d2_is_not_flooded(rig):
     dhcp, count = DhcpSite(rig, "tuned-pdns", "tuned-pdns"), D2_QUEUE + 200
@@ -406,6 +409,7 @@ def test_stalled_d2_is_not_flooded(rig):
         assert len(addresses(server, r"h\d+")) == count
 
 
+@pytest.mark.native
 @needs.ipv6
 @pytest.mark.parametrize("domain", [CHILD, f"guests.{FORWARD}"],
                          ids=["other-zone", "same-zone"])
