@@ -362,13 +362,12 @@ status_page_init(struct status_page *page)
 		page->host[0] = '\0';
 }
 
-void
-status_page_print(FILE *out, const struct status_page *page,
+static void
+put_status(FILE *out, const struct status_page *page,
     const struct status *status, const struct supervisor *supervisor)
 {
 	char age[AGE_TEXT_MAX];
 
-	put_header(out, page, status->state);
 	status_describe_warning(out, supervisor->current, put_notice);
 	fputs("<div class='reasons'>", out);
 	status_describe_reasons(out, status, supervisor, false, put_paragraph);
@@ -382,6 +381,16 @@ status_page_print(FILE *out, const struct status_page *page,
 	fputs("</main>\n", out);
 	put_problems(out, &supervisor->env.problems);
 	put_charts(out, page, supervisor->current->conf, &supervisor->health);
+}
+
+void
+status_page_print(FILE *out, const struct status_page *page,
+    const struct status *status, const struct supervisor *supervisor)
+{
+	put_header(out, page, status->state);
+	/* The last page outlives the daemon, so it must claim nothing. */
+	if (!page->is_last)
+		put_status(out, page, status, supervisor);
 	fputs("</body></html>\n", out);
 }
 
