@@ -308,8 +308,8 @@ describe_absent(const struct host *host, const struct conf *conf,
 			       "overflowed; see Kea's log");
 	else if (find_undone(host) == NULL)
 		sbuf_addf(text,
-		    ", and ddns-mux knows of no failed update of it%s; see "
-		    "Kea's log",
+		    ", and ddns-mux knows of no failed update of it%s; run "
+		    "\"ddns-muxctl leases\", and see Kea's log",
 		    subject->changed_s != 0 ? " since its last change" : "");
 	return HOST_UNKNOWN;
 }
