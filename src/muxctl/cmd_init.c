@@ -427,21 +427,23 @@ print_next_steps(const struct init *init)
 	       "%s is the edit source. Edits by hand on other name servers "
 	       "will be undone.\n"
 	       "If Kea already updates DNS, continue with the guide "
-	       "ADOPTING.md. Otherwise:\n\n"
-	       "1. Set up each name server as in the guide SERVERS.md. PROGRAM "
-	       "is powerdns,\n"
-	       "   bind or knot.\n",
+	       "ADOPTING.md.\n"
+	       "Otherwise, this was step 1 of the quick start in README, which "
+	       "continues:\n"
+	       "\n2. Set up each name server with the output of its command. "
+	       "PROGRAM is\n"
+	       "   powerdns, or else bind or knot as in SERVERS.md.\n",
 	    init->file, init->ntargets + 1, init->targets[0].name);
 	for (i = 0; i < init->ntargets; i++)
 		printf("   ddns-muxctl%s%s export PROGRAM %s\n", option, file,
 		    init->targets[i].name);
-	printf("\n2. Test the name servers.\n"
+	printf("\n3. Start ddns-mux, and test each zone on each server.\n"
 	       "   ddns-muxctl%s%s probe\n"
-	       "\n3. Start ddns-mux, and wait until the name servers are in "
-	       "sync.\n"
 	       "   ddns-muxctl%s%s wait --timeout 60\n"
-	       "\n4. Set up Kea as in the quick start in README. On a BSD, see "
-	       "also INSTALL.md.\n",
+	       "\n4. Set up Kea. On a BSD, see also INSTALL.md.\n"
+	       "\n5. Test with a new lease.\n"
+	       "\n6. Compare DNS with Kea's leases, and turn on the regular "
+	       "repair.\n",
 	    option, file, option, file);
 }
 

@@ -152,9 +152,16 @@ def test_steps_that_init_prints_work(empty_site):
     assert not re.search("service |_kea|/etc/kea", printed)
     export, probe, wait = re.findall("(?m)^ +(ddns-muxctl .*)", printed)
     site.ssh(kea.run(export.replace("PROGRAM", "powerdns")), "pdns-1")
-    kea.run(probe)
     kea.start("ddns-mux")
+    kea.run(probe)
     kea.run(wait)
+
+    steps = dict(re.findall(r"(?ms)^(\d)\. (.*?)\n$", printed))
+    assert ["1", *steps] == re.findall(r"(?m)^(\d)\. ",
+                                       guide.path("README").read_text())
+    for number, text in steps.items():
+        for command in re.findall(r"ddns-muxctl \w+", text):
+            assert guide.figure(f"README {number}", command)
 
 
 # export
