@@ -45,7 +45,8 @@ run_make install prefix=/usr/local
 (cd "$root/tree" && find . -type f ! -path './usr/local/share/doc/*/[A-QS-Z]*' |
     sort) >"$root/files"
 if command -v systemctl >/dev/null; then
-	echo ./usr/local/lib/systemd/system/ddns-mux.service
+	printf './usr/local/lib/systemd/system/%s\n' ddns-mux-repair.service \
+	    ddns-mux-repair.timer ddns-mux.service | sort
 fi >"$root/expected"
 cat >>"$root/expected" <<-END
 	./usr/local/sbin/ddns-mux

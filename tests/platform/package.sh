@@ -5,7 +5,7 @@
 #	sh tests/platform/package.sh builddir outdir
 #
 # Builds from the checkout and from the tarball must be identical. Also checks
-# lintian, hardening, libraries, files, versions, the unit's security score,
+# lintian, hardening, libraries, files, versions, the units' security scores,
 # and the init script (relocated to outdir).
 
 set -eu
@@ -79,6 +79,8 @@ check_files()
 	    sed 's|^\./lib/|./usr/lib/|' | LC_ALL=C sort) >"$out/files"
 	cat >"$out/files.expected" <<-END
 	./etc/init.d/ddns-mux
+	./usr/lib/systemd/system/ddns-mux-repair.service
+	./usr/lib/systemd/system/ddns-mux-repair.timer
 	./usr/lib/systemd/system/ddns-mux.service
 	./usr/lib/tmpfiles.d/ddns-mux.conf
 	./usr/sbin/ddns-mux
@@ -115,6 +117,16 @@ check_versions()
 	assert_eq "debian/changelog" "$version" "$packaged"
 	assert_eq doc/NEWS "$version" \
 	    "$(awk '/^ddns-mux [0-9]/ { print $2; exit }' "$top/doc/NEWS")"
+}
+
+# check_exposure UNIT THRESHOLD: systemd's score runs from 0 (confined) to 100.
+check_exposure()
+{
+	systemd-analyze security --offline=yes --threshold="$2" --no-pager \
+	    "$(find "$root" -name "$1")" >"$out/security" || {
+		cat "$out/security"
+		error "$1 exceeds the exposure threshold"
+	}
 }
 
 # init ACTION STATUS LABEL: runs the init script and checks its exit status.
@@ -273,10 +285,7 @@ check_files
 check_links
 check_binaries
 check_versions
-systemd-analyze security --offline=yes --threshold=20 --no-pager \
-    "$(find "$root" -name ddns-mux.service)" >"$out/security" || {
-	cat "$out/security"
-	error "ddns-mux.service exceeds the exposure threshold"
-}
+check_exposure ddns-mux.service 20
+check_exposure ddns-mux-repair.service 25
 check_init
 exit $failed
