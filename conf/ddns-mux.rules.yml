@@ -174,6 +174,24 @@ groups:
             DNSSEC validation of zone {{ $labels.zone }} can fail on target
             {{ $labels.target }}; see "ddns-muxctl status"
 
+      # The unit is "activating" during a run, and "inactive" only after one
+      # that has succeeded. No run succeeds while an enabled target is down.
+      - alert: DdnsMuxRepairFailing
+        expr: |
+          node_systemd_unit_state{
+            name="ddns-mux-repair.service", state="inactive"} == 0
+          and on (instance) min by (instance) (
+            ddns_mux_target_up unless ignoring (state)
+            ddns_mux_target_state{state="disabled"} == 1
+          ) == 1
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            the repair from Kea's leases on {{ $labels.instance }} has failed
+            for an hour; see "journalctl -u ddns-mux-repair"
+
       - alert: DdnsMuxRcodeMismatch
         expr: |
           increase(ddns_mux_update_errors_total{reason="rcode_mismatch"}[1h])
