@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
 """Wipes one of two servers with a large zone, and counts the requests of
-kea-dhcp-ddns that fail while sync fills it. Kea has its default timeout.
+kea-dhcp-ddns that fail while sync fills it. Kea has the exported timeout.
 
     sh tests/bench/run.sh --fill [--names N,N] [--rounds N] [--other FILE]
         [KIND ...]

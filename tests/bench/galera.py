@@ -1,14 +1,16 @@
 # SPDX-License-Identifier: ISC
-"""PowerDNS on MariaDB, alone or in a Galera cluster. Each commit is flushed."""
+"""PowerDNS on MariaDB: alone, with a secondary, or in a Galera cluster. Each
+commit is flushed."""
 import os
 import shutil
 
 from harness.host.files import find_program
 from harness.host.namespace import free_port
 from harness.real import HOST
-from harness.real.powerdns import SqlPowerDNS
+from harness.real.powerdns import PowerDNS, SqlPowerDNS
 from harness.real.server import Server
 from harness.real.sql import MariaDB, output_of
+from harness.wait import eventually
 
 PROVIDER = "/usr/lib/galera/libgalera_smm.so"
 CLUSTER = "bench"
@@ -17,6 +19,34 @@ CLUSTER = "bench"
 class DurableMariaDB(MariaDB):
     def command(self):
         return [*super().command(), "--innodb-flush-log-at-trx-commit=1"]
+
+
+class MariaPowerDNS(SqlPowerDNS):
+    """Its database server may be dead when it exits."""
+
+    settings = ""
+
+    def write_settings(self, backend_settings):
+        super().write_settings(backend_settings + self.settings)
+
+    def __exit__(self, *unused):
+        PowerDNS.__exit__(self)
+
+
+def replicate(primary, secondary):
+    """Makes two running servers a primary and its secondary."""
+    primary.settings = (
+        f"primary=yes\nonly-notify=\nalso-notify={HOST}:{secondary.port}\n")
+    secondary.settings = "secondary=yes\n"
+    with secondary.stopped(), primary.stopped():
+        for zone in primary.zones:
+            primary.pdnsutil("set-kind", zone, "primary")
+            primary.pdnsutil("set-meta", zone, "NOTIFY-DNSUPDATE", "1")
+            secondary.pdnsutil("set-kind", zone, "secondary")
+            secondary.pdnsutil("change-secondary-zone-primary", zone,
+                               f"{HOST}:{primary.port}")
+    primary.edit("add replicated 60 TXT yes")
+    eventually(secondary.axfr, primary.axfr())
 
 
 class GaleraNode(DurableMariaDB):
@@ -66,16 +96,16 @@ class Arbitrator(Server):
 
 
 def start_cluster(stack, directory, key, prepare):
-    """Starts two nodes and an arbitrator. Returns the PowerDNS of each node.
-    prepare(node) is applied to each node before it starts."""
+    """Starts two nodes and an arbitrator. Returns the PowerDNS of each node,
+    and the arbitrator. prepare(node) is applied before a node starts."""
     enter = stack.enter_context
     first_node = enter(prepare(GaleraNode()))
     second_node = enter(prepare(GaleraNode(first_node)))
-    enter(Arbitrator(directory / "garbd", first_node))
-    first = enter(SqlPowerDNS(first_node, directory / "t0", [key]))
+    arbitrator = enter(Arbitrator(directory / "garbd", first_node))
+    first = enter(MariaPowerDNS(first_node, directory / "t0", [key]))
     second_node.sql("SET wsrep_sync_wait = 1; "
                     f"SELECT count(*) FROM {first.database}.records")
-    second = SqlPowerDNS(second_node, directory / "t1", [key])
+    second = MariaPowerDNS(second_node, directory / "t1", [key])
     second.database = first.database
     stack.callback(second.stop)
-    return [first, second.start()]
+    return [first, second.start()], arbitrator

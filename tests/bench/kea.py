@@ -6,8 +6,8 @@
         [CASE ...]
 
 Set-ups: "direct" is Kea with one name server. The others have two servers:
-"control" with one Kea each, "galera" on a cluster, and "plain" and "sync"
-behind ddns-mux.
+"control" with one Kea each, and "plain" and "sync" behind ddns-mux.
+alternatives.py also uses "galera" and "secondary".
 """
 import concurrent.futures
 import contextlib
@@ -18,7 +18,7 @@ import threading
 import time
 from typing import NamedTuple
 
-from galera import DurableMariaDB, start_cluster
+from galera import DurableMariaDB, MariaPowerDNS, replicate, start_cluster
 from harness import mux
 from harness.host import shim
 from harness.real import FORWARD, ZONES
@@ -26,7 +26,6 @@ from harness.real.kea import KeaD2, name_change
 from harness.real.keys import random_key
 from harness.real.kinds import BASE_CLASSES
 from harness.real.link import Link
-from harness.real.powerdns import SqlPowerDNS
 from harness.real.zones import without_metadata, zone_at_start
 from real import parse_args, ratio, wait_in_sync
 
@@ -57,8 +56,6 @@ CASES = {
        for kind in BASE_CLASSES},
     **{f"{kind}-slow": KeaCase(kind, fsync_ms=20) for kind in BASE_CLASSES},
     "mariadb": KeaCase("mariadb", ("direct", "control", "sync")),
-    "galera": KeaCase("mariadb", ("galera", "sync")),
-    "galera-slow": KeaCase("mariadb", ("galera", "sync"), fsync_ms=20),
     "lone": KeaCase("pdns", inflight=1),
     "distant": KeaCase("pdns", round_trip_s=0.1),
     "beside": KeaCase("pdns", inflight=1, is_beside_burst=True)}
@@ -119,14 +116,14 @@ class KeaSite:
 
     def __init__(self, stack, library, case, setup, binary):
         self.stack, self.case = stack, case
-        self.synced_mux = None
+        self.synced_mux = self.arbitrator = None
         self.dir = pathlib.Path(
             stack.enter_context(tempfile.TemporaryDirectory()))
         self.storage = stack.enter_context(shim.controlled(library))
         self.servers = self.start_servers(setup)
         ports = [self.connect(server) for server in self.servers]
         keys = SERVER_KEY, SERVER_KEY
-        if setup == "galera":
+        if setup in ("galera", "secondary"):
             ports = ports[:1]  # Kea uses only the first server that responds
         elif binary:
             keys = KEA_KEY, SECOND_KEY
@@ -139,16 +136,20 @@ class KeaSite:
 
     def start_servers(self, setup):
         if setup == "galera":
-            return start_cluster(self.stack, self.dir, SERVER_KEY,
-                                 self.on_storage)
-        return [self.start_server(self.dir / f"t{i}")
-                for i in range(1 if setup == "direct" else TARGETS)]
+            servers, self.arbitrator = start_cluster(
+                self.stack, self.dir, SERVER_KEY, self.on_storage)
+            return servers
+        servers = [self.start_server(self.dir / f"t{i}")
+                   for i in range(1 if setup == "direct" else TARGETS)]
+        if setup == "secondary":
+            replicate(*servers)
+        return servers
 
     def start_server(self, directory):
         enter = self.stack.enter_context
         if self.case.kind == "mariadb":
             database = enter(self.on_storage(DurableMariaDB()))
-            return enter(SqlPowerDNS(database, directory, [SERVER_KEY]))
+            return enter(MariaPowerDNS(database, directory, [SERVER_KEY]))
         server = BASE_CLASSES[self.case.kind](directory, [SERVER_KEY])
         return enter(self.on_storage(server))
 

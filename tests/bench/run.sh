@@ -7,10 +7,10 @@
 #
 # Each benchmark with real servers has its own script in this directory:
 #
-#	sh tests/bench/run.sh --kea | --repair | --fill | --compare |
-#	    --secondary | --sync | --burst | --leases
+#	sh tests/bench/run.sh --alternatives | --kea | --repair | --fill |
+#	    --compare | --secondary | --sync | --burst | --leases
 #
-# Not part of the test suite. doc/design/BENCHMARKS.md explains the results.
+# Not part of the test suite. doc/design/BENCHMARKS.md has the main results.
 
 set -eu
 cd "$(dirname "$0")/../.."
@@ -36,7 +36,8 @@ build_all >"$build/bench.log" 2>&1 || {
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
---kea | --repair | --fill | --compare | --secondary | --sync | --burst | --leases)
+--alternatives | --kea | --repair | --fill | --compare | --secondary | \
+    --sync | --burst | --leases)
 	file=${1#--}.py
 	shift
 	;;
