@@ -68,11 +68,11 @@ found=$(grep -rn -A 1 'bin/python[3]' $scripts debian conf doc \
 	line != "" && !/\\$/ { print line; line = "" }')
 [ -z "$found" ] || error "python3 without -I: $found"
 
-# The rows of a Markdown table cannot be wrapped.
+# The rows of a Markdown table cannot be wrapped, and neither can a cron job.
 for f in README tests/README doc/[A-Z]* doc/design/* conf/*/pkg/DESCR \
     conf/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|^[^|].{80}|[[:blank:]]$' \
-	    "$f" || true)
+	    "$f" | grep -vF ' * * * * ' || true)
 	[ -z "$found" ] ||
 	    error "$f: non-ASCII, too wide or trailing space: $found"
 done

@@ -67,7 +67,6 @@ e2e	knot-dnsutils	knsupdate
 e2e	kea-dhcp6-server	kea-dhcp6
 e2e	systemd	systemd-analyze
 e2e	faketime	faketime
-e2e	stunnel4	stunnel4
 e2e	openssl	openssl
 e2e	isc-dhcp-server?	dhcpd
 e2e	keepalived	keepalived

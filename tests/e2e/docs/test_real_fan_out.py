@@ -1,19 +1,17 @@
 # SPDX-License-Identifier: ISC
-"""README's configuration as a plain fan-out, under systemd and without root,
-and the trial of doc/INSTALL.md 1.1."""
+"""README's example as a plain fan-out, under systemd and without root."""
 import base64
 import os
 import re
-import shlex
 import subprocess
 
 import pytest
 
 from harness import ROOT, mux
 from harness.guides import guide
-from harness.guides.guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF, SSH,
+from harness.guides.guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF,
                                        GuideSite, follows, holds,
-                                       merged_into_kea, metadata, set_up)
+                                       merged_into_kea)
 from harness.guides.hosts import LIMIT
 from harness.guides.site_check import check_site
 from harness.guides.systemd_host import BootedHost
@@ -31,12 +29,6 @@ WITH_SYNC = guide.figure("README 0", "incoming_tsig")
 CONFIGURATION = re.sub(r".*# sync\n", "", WITH_SYNC)
 KEA_KEY = "kea-ddns-key"
 SERVER_KEYS = "ddns-mux-pdns-1", "ddns-mux-pdns-2"
-
-
-def test_readme_shows_the_output_of_leases():
-    """The test of CLIENTS 1.4 compares that output with the real one."""
-    assert guide.figure("README 6", "stale") in guide.figure("CLIENTS 1.4",
-                                                             "stale")
 
 
 # Without root
@@ -145,40 +137,6 @@ def test_readme_shows_the_file_that_init_writes(stack, tmp_path):
     assert words(trial.shell("cat new/conf")) == words(WITH_SYNC)
 
 
-def as_user(script):
-    """Returns the command that runs a script in the trial's home directory."""
-    return ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups",
-            "env", "-C", "/run/home", "HOME=/run/home", "PATH=/usr/bin",
-            "sh", "-ec", script]
-
-
-@follows("INSTALL 1.1")
-def test_trial_leaves_the_real_site_alone(empty_site):
-    """The trial uses the host and the name servers of a working site."""
-    site, kea = set_up(empty_site), empty_site.kea
-    servers = site.host("pdns-1"), site.host("pdns-2")
-    create, start, update, clean_up = guide.section("INSTALL 1.1")
-    before = list(map(metadata, servers))
-    kea.run("install -d -o nobody /run/home; "
-            f"install -D -t /run/home/build-demo {mux.BINARY} {mux.CTL}")
-    site.do(create)
-
-    path, *prepare, first, second, daemon = site.take(start).text.splitlines()
-    kea.run(shlex.join(as_user("\n".join([path, *prepare]))))
-    session = f"{path}; cd ~/trial\n"
-    for export in map(SSH.fullmatch, (first, second)):
-        site.ssh(kea.run(shlex.join(as_user(session + export[1]))), export[2])
-    output = kea.run(shlex.join(as_user(
-        f"{session}{daemon}\ntrap 'kill $!; wait' EXIT\n"
-        "until ddns-muxctl -f conf wait; do kill -0 $!; done\n"
-        + site.take(update).text)))
-    for server in servers:
-        assert holds(server, "a.trial.test") == ["192.0.2.7"], output
-
-    site.do(clean_up)
-    assert list(map(metadata, servers)) == before
-
-
 # As a service
 
 # A target is given by its name or by its address.
@@ -269,6 +227,8 @@ def test_example_works_as_a_service(stack, origin):
         site.follow(f"README {step}", merged_into_kea)
     obtain_lease(site)
     check_site(site, fan_out="all")
+    site.follow("README 6")
+    kea.run("systemctl start ddns-mux-repair")
     run_every_command(kea)
     site.host("pdns-2").stop("pdns")
     assert "A 192.0.2.100" in kea.shell("ddns-muxctl lookup laptop").stdout

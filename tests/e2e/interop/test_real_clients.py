@@ -29,6 +29,7 @@ from harness.real.bind import Bind
 from harness.real.dnsdist import Dnsdist
 from harness.real.keys import key_text, random_key
 from harness.real.kinds import SIGNERS
+from harness.real.messages import send_update
 from harness.real.nsupdate import Updater
 from harness.real.server import Server
 from harness.real.zones import NAME_SERVER
@@ -214,7 +215,9 @@ def take_and_release(env, tmp_path, stack, style):
     here = SimpleNamespace(pid=str(os.getpid()))
     laptop = stack.enter_context(DhcpClient(here, "laptop", "192.0.2.77"))
     stack.callback(sh, "ip link del h77")  # the kernel would do it too late
-    text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.7")
+    text = ("key admin { algorithm hmac-sha256; secret SECRET==; }\n"
+            "zone example.org. { primary 192.0.2.10; key admin; }\n"
+            "zone 2.0.192.in-addr.arpa. { primary 192.0.2.10; key admin; }\n")
     text = f"ddns-update-style {style};\n{text}"
     dhcpd = stack.enter_context(Dhcpd(tmp_path / "dhcpd", env.adapt(text)))
     laptop.lease("laptop")
@@ -383,6 +386,24 @@ def test_external_dns_and_octodns_requests_work(env, tmp_path):
     assert "octodns" in names_of(env.port)
 
 
+@pytest.mark.parametrize("names, addresses", [(250, 1), (50, 3)])
+def test_batch_of_a_zone_tool_needs_the_setting_of_the_guide(rig, names,
+                                                             addresses):
+    """As octoDNS changes TTLs, and as external-dns changes addresses."""
+    limit, = re.findall(r"max_records = (\d+)",
+                        guide.path("CLIENTS").read_text())
+    daemon, *_ = rig.quick_start("pdns", "pdns", keys=(
+        KEY.config(zones=FORWARD, max_records=int(limit)),
+        ACME_KEY.config(zones=FORWARD)))
+    lines = [line for i in range(names) for j in range(addresses)
+             for line in (f"delete service-{i} A 192.0.2.{j}",
+                          f"add service-{i} 600 A 192.0.2.{j}")]
+    assert send_update(daemon.tcp[1], ACME_KEY, lines) == "REFUSED"
+    assert send_update(daemon.tcp[1], KEY, lines) == "NOERROR"
+    rig.control.edit(*lines)
+    rig.converge(daemon)
+
+
 @pytest.mark.parametrize("kind", SIGNERS)
 def test_large_zone_is_transferred(tmp_path, start, kind):
     """The zone needs several messages."""
@@ -404,7 +425,7 @@ def test_large_zone_is_transferred(tmp_path, start, kind):
 @pytest.mark.large_package
 def test_dnsdist_health_check_passes(env, tmp_path, stack):
     """The health check is an unsigned query for the zone's A records."""
-    text, = (b.text for b in GUIDE if b.section == "CLIENTS 3.8")
+    text = 'newServer({address="192.0.2.10", checkName="example.org."})\n'
     front = stack.enter_context(Dnsdist(
         tmp_path, env.adapt(text).replace(HOST, f"{HOST}:{env.port}")))
     marked = wait_for(lambda: re.search(

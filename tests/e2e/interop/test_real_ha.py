@@ -15,7 +15,7 @@ import pytest
 from harness import mux
 from harness.guides import guide
 from harness.guides.guide_site import (EXISTING_DHCP, merged_into_kea,
-                                       with_local_hooks)
+                                       with_local_hooks, with_other_hooks)
 from harness.guides.hosts import LIMIT, DhcpClient, Host, Network
 from harness.real import FORWARD, REVERSE4
 from harness.real.keys import key_text, random_key
@@ -87,8 +87,8 @@ def d2_settings():
 
 def dhcp_configuration(name):
     """Returns kea-dhcp4.conf of doc/HA.md 1.2, for the named host."""
-    text = merged_into_kea(EXISTING_DHCP, guide.section("HA 1.2")[0].text
-                           + guide.section("README 4")[1].text)
+    text = merged_into_kea(EXISTING_DHCP, guide.section("README 4")[1].text)
+    text = with_other_hooks(text, guide.section("HA 1.2")[0].text)
     return with_local_hooks(text).replace('"this-server-name": "kea"',
                                           f'"this-server-name": "{name}"')
 

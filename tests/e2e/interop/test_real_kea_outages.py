@@ -2,7 +2,7 @@
 """With the domains that "export kea" prints, no fault of up to 50 seconds loses
 a new lease, and a zone that stays broken starves no other. The cases mostly
 wait, so they run at the same time. "pytest -s" shows the figures of
-doc/design/BENCHMARKS.md 9."""
+doc/design/BENCHMARKS.md 4."""
 import collections
 import concurrent.futures
 import contextlib
@@ -324,7 +324,7 @@ def one_entry(site, fault):
 
 
 def two_daemons(site):
-    """As in doc/HA.md 1.4. The first daemon never returns."""
+    """Kea's entries alternate between two daemons. The first never returns."""
     key = random_key("second.")
     site.start_daemon(key)
     second = site.daemon
@@ -396,7 +396,7 @@ def broken_zone(site, fault, kind, zones, settings, burst=40, seconds=5):
             measure, [site, OutageSite(site.stack, site.directory / "c")],
             [True, False])
     assert ours.delay_s < CONFINED_S, (ours, control)
-    # doc/HOW-IT-WORKS.md 3: a new zone needs all name servers.
+    # doc/design/BENCHMARKS.md 5: a new zone needs all name servers.
     assert (ours.broken > control.broken) == (fault == zone_added_during_outage)
     return f"{ours}; Kea alone: {control}"
 

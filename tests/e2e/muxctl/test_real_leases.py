@@ -318,7 +318,7 @@ def test_outage_of_ten_minutes(rig):
     dhcp.settle(dhcp.kea)
     assert all_data(rig.servers[0]) != all_data(rig.control)
     if kea_version() > (2, 2):
-        # Kea knows only the last client of an address (CLIENTS 1.4).
+        # Kea knows only the last client of an address.
         remaining = listed(
             dhcp.repair(status=None).partition("After the repair")[2])
         assert all(counts[int(line.split()[2])] > 1 for line in remaining

@@ -244,7 +244,7 @@ def test_page_from_before_a_join_counts_as_a_backup(rig):
 
 @pytest.mark.parametrize("fault", ["refused", "silent", "no zone"])
 def test_zone_that_was_never_synced_needs_all_servers(rig, fault):
-    """Follows the advice of the message, and of doc/FAQ.md. A client then gets
+    """Follows the advice of the message, and of the manual. A client then gets
     a name that the other server has."""
     message = "without bookkeeping records needs all name servers"
     first = rig.add("bind")

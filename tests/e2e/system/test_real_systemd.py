@@ -73,10 +73,8 @@ def test_changed_credential_needs_a_restart(host, targets):
     def use_secret(key):
         write_secret(host.path("/etc/secret"), key.config()["key"])
     use_secret(wire.Key(wire.GOLDEN_KEY.name, bytes(range(1, 65))))
-    override = host.path("/etc/systemd/system/ddns-mux.service.d/secret.conf")
-    override.parent.mkdir()
-    override.write_text("[Service]\nLoadCredential=secret:/etc/secret\n")
-    host.run("systemctl", "daemon-reload")
+    host.override("ddns-mux.service",
+                  "[Service]\nLoadCredential=secret:/etc/secret\n")
     # systemd mounts the credentials from another mount namespace.
     host.run("mount", "--make-shared", "/run")
     host.configure(targets("one"), **listen("127.0.0.1"), keys=[dict(
@@ -88,6 +86,14 @@ def test_changed_credential_needs_a_restart(host, targets):
     host.wait_journal("notice", "no setting has changed")
     host.systemctl("restart")
     assert_serves("127.0.0.1")
+
+    # The repair reads the credential, and only then finds that Kea is absent.
+    manual = (ROOT / "doc/ddns-muxctl.8").read_text()
+    host.override("ddns-mux-repair.service", re.search(
+        r"\[Service]\nSetCredential.*\n.*\n", manual)[0])
+    host.run("systemctl", "start", "ddns-mux-repair", check=False)
+    wait_for(lambda: "start Kea" in host.run("journalctl", "-t", "ddns-muxctl"),
+             "the repair has not read the configuration")
 
 
 # The journal

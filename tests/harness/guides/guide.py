@@ -17,7 +17,7 @@ from typing import NamedTuple
 from harness import ROOT
 
 NAMES = ("README", "EVERYDAY", "MAINTENANCE", "HA", "MONITORING", "SERVERS",
-         "CLIENTS", "FAQ", "SECURITY", "INSTALL", "ADOPTING")
+         "CLIENTS", "FAQ", "SECURITY", "INSTALL", "ADOPTING", "LEASES")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(?:#+ )?(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")

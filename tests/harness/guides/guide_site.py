@@ -74,7 +74,7 @@ ZONE_DIR = {"bind": "/var/lib/bind", "knot": "/var/lib/knot"}
 
 # Commands that are expected to exit with a non-zero status.
 FAILURES = {
-    ("CLIENTS 1.4", "ddns-muxctl leases"),
+    ("LEASES 2", "ddns-muxctl leases"),
     ("EVERYDAY 2", "ddns-muxctl lookup printer.example.org"),
     ("EVERYDAY 4", "ddns-muxctl compare example.org"),
 }
@@ -252,6 +252,8 @@ class GuideSite:
             host.run("true")
         elif words[0] == "service":  # no init system
             getattr(host, words[2])(words[1])
+        elif words[:3] == ["systemctl", "enable", "--now"]:
+            host.enable(words[3])
         elif match := CHECKED_RESTART.fullmatch(command.script):
             self.check_output(command, host.run(match[1]))
             host.restart(match[2])
@@ -367,10 +369,10 @@ class GuideSite:
         new = old if is_running else merged_into_kea(
             re.sub(r"\.100-[\d.]+", ".250-192.0.2.254", EXISTING_DHCP),
             guide.figure("README 4", "enable-updates"))
-        for part in (CONTROL_SOCKET, FAST_RECLAMATION,
-                     guide.figure("CLIENTS 1.4", "lease_cmds")):
+        for part in CONTROL_SOCKET, FAST_RECLAMATION, LEASE_HOOK:
             if part.split()[0] not in re.sub("//.*", "", new):
-                new = merged_into_kea(new, with_local_hooks(part))
+                new = merged_into_kea(new, part)
+        new = with_local_hooks(new)
         if new != old or not is_running:
             self.kea.write(DHCP4_CONF, new)
             self.kea.restart(DHCP4)
@@ -530,14 +532,16 @@ def change_key_of_kea(site, wait_for_update):
     reload_with(new)
 
 
-EXISTING_DHCP = """{ "Dhcp4": {
+CONTROL_SOCKET = """"control-socket": {
+    "socket-type": "unix", "socket-name": "/run/kea/kea4-ctrl-socket" },
+"""
+EXISTING_DHCP = '{ "Dhcp4": {' + CONTROL_SOCKET + """
     "interfaces-config": { "interfaces": [ "eth0" ] },
     "subnet4": [ { "id": 1, "subnet": "192.0.2.0/24",
                    "pools": [ { "pool": "192.0.2.100-192.0.2.199" } ] } ] } }
 """
-CONTROL_SOCKET = """"control-socket": {
-    "socket-type": "unix", "socket-name": "/run/kea/kea4-ctrl-socket" },
-"""
+HOOKS = re.compile(r'(?m)^"hooks-libraries"[^]]*\],')
+LEASE_HOOK = HOOKS.search(guide.figure("README 4", "lease_cmds"))[0]
 # Kea 2.6 removes the name of a released lease only when it reclaims the lease.
 FAST_RECLAMATION = """"expired-leases-processing": {
     "reclaim-timer-wait-time": 1 },
@@ -547,6 +551,18 @@ FAST_RECLAMATION = """"expired-leases-processing": {
 def merged_into_kea(old, part):
     """Inserts settings into the top-level map of kea-dhcp4.conf."""
     return old.replace('"Dhcp4": {', '"Dhcp4": {' + part)
+
+
+def packaged_dhcp(site):
+    """Returns Debian's kea-dhcp4.conf with the site's interface and pool."""
+    text = site.kea.run(f"cat {DHCP4_CONF}")
+    return (text.replace('"interfaces": [ ]', '"interfaces": [ "eth0" ]')
+            .replace("192.0.2.1 - ", "192.0.2.100 - "))
+
+
+def with_other_hooks(old, part):
+    """Like merged_into_kea(), but removes the hook of the quick start."""
+    return merged_into_kea(HOOKS.sub("", old), part)
 
 
 def quick_start(site, dhcp=EXISTING_DHCP):

@@ -10,7 +10,7 @@ import signal
 import subprocess
 from typing import NamedTuple
 
-from harness import LIVE, mux
+from harness import LIVE, ROOT, mux
 from harness.host import needs
 from harness.host.process import Log
 from harness.wait import wait_for
@@ -87,13 +87,6 @@ SERVICES = {
         before="install -d -o prometheus /run/prometheus", user="prometheus"),
     "prometheus-node-exporter": Service(
         "prometheus-node-exporter", "Listening on", "prometheus"),
-    "stunnel4": Service(
-        "stunnel4 /run/stunnel.conf", "$ test -s /run/stunnel4/*.pid",
-        # After Debian 13, the user and the group are named stunnel.
-        before="user=$(id -un stunnel4 || id -un stunnel); "
-               "install -d -o $user -g $user /run/stunnel4; "
-               "echo foreground = yes | cat - /etc/stunnel/*.conf | "
-               'sed "s/= stunnel4$/= $user/" >/run/stunnel.conf'),
 }
 AS_USER = ("setpriv --reuid={0} --regid={0} --init-groups "
            "--inh-caps=+net_bind_service,+net_raw "
@@ -231,6 +224,10 @@ class Host(Namespace):
         if name in self.running:
             self.stop(name)
         self.start(name, **environment)
+
+    def enable(self, unit):
+        """This host has no systemd, so only checks that the unit exists."""
+        assert (ROOT / f"debian/ddns-mux.{unit}").exists()
 
     def log(self, name):
         return self.running[name].log

@@ -55,6 +55,7 @@ mv system unused-units
 mkdir -p system/sysinit.target.wants /etc/systemd/system
 for unit in sysinit.target basic.target multi-user.target \
     network-online.target systemd-journald.service systemd-journald.socket \
+    systemd-journald-dev-log.socket timers.target \
     kea-dhcp4-server.service kea-dhcp-ddns-server.service; do
     cp unused-units/$unit system
 done
@@ -69,6 +70,9 @@ exec setpriv --bounding-set \
 INSTALL = """
 cd /run/debian
 cp ddns-mux.service /lib/systemd/system
+for unit in ddns-mux-repair.service ddns-mux-repair.timer; do
+    cp ddns-mux.$unit /lib/systemd/system/$unit
+done
 cp ddns-mux.tmpfiles /usr/lib/tmpfiles.d/ddns-mux.conf
 systemctl daemon-reload
 sh ddns-mux.postinst configure ""
@@ -126,10 +130,17 @@ class SystemdHost:
     def systemctl(self, verb, check=True):
         return self.run("systemctl", verb, "ddns-mux", check=check)
 
-    def show(self, name):
-        """Returns a property of the unit, such as MainPID."""
+    def show(self, name, unit="ddns-mux"):
+        """Returns a property of a unit, such as MainPID."""
         return self.run("systemctl", "show", "--value", "-p", name,
-                        "ddns-mux").strip()
+                        unit).strip()
+
+    def override(self, unit, text):
+        """Adds settings to a unit, as "systemctl edit" does."""
+        path = self.path(f"/etc/systemd/system/{unit}.d/override.conf")
+        path.parent.mkdir(exist_ok=True)
+        path.write_text(text)
+        self.run("systemctl", "daemon-reload")
 
     def journal(self, priority):
         """Returns the daemon's messages of exactly this priority."""
@@ -199,9 +210,21 @@ class BootedHost(Host):
         return ["nsenter", "--all", f"--target={self.systemd.pid}", "env",
                 f"PATH={BOOTED_PATH}", *command]
 
+    def enable(self, unit):
+        self.systemd.run("systemctl", "enable", "--now", unit)
+
+    def stop(self, name):
+        self.systemd.run("service", name, "stop")
+
+    def report(self):
+        return self.shell("journalctl -n 60").stdout
+
     def restart(self, name):
         self.systemd.run("service", name, "restart")
         # Kea's units do not wait until it listens.
-        if (ready := SERVICES[name].ready).startswith("$ "):
-            wait_for(lambda: self.shell(ready[2:]).returncode == 0,
-                     f"{name} does not start")
+        ready = SERVICES[name].ready
+        if not ready.startswith("$ "):
+            ready = (f"$ journalctl _PID={self.systemd.show('MainPID', name)}"
+                     f" | grep '{ready}'")
+        wait_for(lambda: self.shell(ready[2:]).returncode == 0,
+                 f"{name} does not start")
