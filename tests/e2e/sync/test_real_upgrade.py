@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""The upgrade from 0.7.0, with a synced zone under load."""
+"""The upgrade from 0.8.0, with a synced zone under load."""
 import concurrent.futures
 import itertools
 import os
@@ -20,7 +20,7 @@ from harness.real.rig import QUICK_START
 from harness.wait import wait_for
 
 pytestmark = pytest.mark.slow
-PREVIOUS_RELEASE = "3f1fdf67917dd04bb7ef8df955cdec13cfbcd2c9"
+PREVIOUS_RELEASE = "d3962826a6d803197c8477595b2365f15d7888e8"
 CLIENTS = 4
 UPDATES_PER_PHASE = 60
 RETRY_S = 0.5  # Kea's dns-server-timeout
@@ -28,12 +28,12 @@ RETRY_S = 0.5  # Kea's dns-server-timeout
 
 @pytest.fixture(scope="module", name="previous")
 def fixture_previous(tmp_path_factory):
-    """The path of ddns-mux 0.7.0: OLD_DDNS_MUX, or else a new build."""
+    """The path of ddns-mux 0.8.0: OLD_DDNS_MUX, or else a new build."""
     if "OLD_DDNS_MUX" in os.environ:
         return os.environ["OLD_DDNS_MUX"]
     git = f"git -C '{ROOT}'"
     if subprocess.call(f"{git} cat-file -e {PREVIOUS_RELEASE}", shell=True):
-        pytest.skip("0.7.0 is not in the git history")
+        pytest.skip("0.8.0 is not in the git history")
     directory = tmp_path_factory.mktemp("previous")
     subprocess.run(f"{git} archive {PREVIOUS_RELEASE} | tar -x && "
                    "autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j2",
