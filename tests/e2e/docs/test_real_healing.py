@@ -140,6 +140,19 @@ def test_site_heals_by_itself_until_it_is_removed(booted):
     check_removal(site, desk)
 
 
+def test_service_never_forces_and_tolerates_only_status_4(booted):
+    """A script takes the place of ddns-muxctl."""
+    kea = booted.kea
+    kea.systemd.install()
+
+    def succeeds(status):
+        kea.write("/usr/sbin/ddns-muxctl",
+                  f'#!/bin/sh\n[ "$*" = "leases --repair --yes" ] && '
+                  f"exit {status}\n")
+        return kea.shell(f"systemctl start {REPAIR}").returncode == 0
+    assert [status for status in range(5) if succeeds(status)] == [0, 4]
+
+
 def start_prometheus(site):
     """The alert waits for a few runs of the repair, instead of an hour."""
     kea = site.kea
