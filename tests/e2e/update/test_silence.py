@@ -3,13 +3,12 @@
 seconds, during which another forward zone of the key has worked. The tests move
 the daemon's clock; interop/test_real_kea_outages.py waits in real time."""
 import contextlib
-import os
 import time
 
 import pytest
 
 from harness import wire
-from harness.host.process import suspended
+from harness.host.process import STOPPED, is_idle, suspended, thread_states
 from harness.mux import control_client
 from harness.mux.stats import wait_for_counters
 from harness.scripted import fake
@@ -27,20 +26,6 @@ SITES = {"README": [ZONE, REVERSE], "branch": [ZONE, BRANCH, REVERSE]}
 SILENCE_S, SHORT_FAULT_S, LONG_FAULT_S = 55, 50, 110
 KEA_TIMEOUT_S = 4  # as exported
 STEP_S = 2  # of the clock; well below the timeout of a healthy server
-SLEEPING, STOPPED = "S", "T"
-
-
-def thread_states(pid):
-    """The states of a process's threads, as the letters of proc(5)."""
-    states = set()
-    for thread in os.listdir(f"/proc/{pid}/task"):
-        with open(f"/proc/{pid}/task/{thread}/stat", "rb", 0) as file:
-            states.add(file.read().rpartition(b") ")[2][:1].decode())
-    return states
-
-
-def is_idle(pid):
-    return thread_states(pid) <= {SLEEPING, STOPPED}
 
 
 class FastSite:

@@ -10,6 +10,8 @@ import threading
 
 from harness.wait import TIMEOUT_S, wait_for
 
+SLEEPING, STOPPED = "S", "T"
+
 
 def children(pid):
     try:
@@ -35,12 +37,25 @@ def proc_status(pid):
                 (line.partition(":") for line in lines)}
 
 
+def thread_states(pid):
+    """The states of a process's threads, as the letters of proc(5)."""
+    states = set()
+    for thread in os.listdir(f"/proc/{pid}/task"):
+        with open(f"/proc/{pid}/task/{thread}/stat", "rb", 0) as file:
+            states.add(file.read().rpartition(b") ")[2][:1].decode())
+    return states
+
+
+def is_idle(pid):
+    return thread_states(pid) <= {SLEEPING, STOPPED}
+
+
 @contextlib.contextmanager
 def suspended(pid):
     """Stops a process. If it is a worker, the others get all connections."""
     os.kill(pid, signal.SIGSTOP)
     try:
-        wait_for(lambda: proc_status(pid)["State"][0] == "T", "not stopped")
+        wait_for(lambda: proc_status(pid)["State"][0] == STOPPED, "not stopped")
         yield
     finally:
         with contextlib.suppress(ProcessLookupError):
