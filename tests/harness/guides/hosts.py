@@ -60,6 +60,7 @@ class Service(NamedTuple):
 KEA = dict(user="_kea", environment={"KEA_LOCKFILE_DIR": "/run/lock/kea"},
            before="install -d -o _kea -m 750 /run/kea /run/lock/kea "
                   "/var/lib/kea")
+HAS_BIND_LOADED = "rndc status && ! rndc status | grep 'reconfig in progress'"
 SERVICES = {
     "dhcpcd": Service("dhcpcd -4 --nobackground -f /root/dhcpcd.conf eth0",
                       "adding route to"),
@@ -75,7 +76,7 @@ SERVICES = {
                           "Startup complete"),
     "knot": Service("knotd", "$ knotc status", "knot",
                     "install -d -o knot -g knot /run/knot"),
-    "named": Service("named -f -u bind", "$ rndc status",
+    "named": Service("named -f -u bind", "$ " + HAS_BIND_LOADED,
                      before="install -d -o bind -g bind /run/named"),
     "pdns": Service(
         "pdns_server --guardian=no --daemon=no --disable-syslog "
@@ -168,11 +169,16 @@ class Host(Namespace):
 
     def shell(self, script):
         """Runs a script; returns the CompletedProcess, even on failure."""
-        return subprocess.run(
+        done = subprocess.run(
             self.enter("sh", "-c", f"cd {self.directory}\n{script}"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
             stderr=subprocess.STDOUT, text=True, timeout=LIMIT, check=False,
             cwd="/", env=ENVIRONMENT)
+        # That command returns before BIND has loaded the new zones.
+        if "rndc reconfig" in script:
+            wait_for(lambda: self.shell(HAS_BIND_LOADED).returncode == 0,
+                     f"named still loads zones on {self.name}", LIMIT)
+        return done
 
     def run(self, script):
         done = self.shell(script)
