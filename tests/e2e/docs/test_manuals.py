@@ -19,7 +19,8 @@ from harness.guides import guide
 from harness.host.files import find_program, write_secret
 from harness.mux import muxctl
 
-DOC = ROOT / "doc"
+# The manuals and the example, with the user and the paths of this build.
+GENERATED = pathlib.Path(mux.BINARY).parent / "gen"
 MANUALS = ["ddns-mux.8", "ddns-mux.conf.5", "ddns-muxctl.8"]
 SECRET = "MDEyMzQ1Njc4OWFiY2RlZjAxMjM0NTY3ODlhYmNkZWY="
 each_manual = pytest.mark.parametrize("manual", MANUALS)
@@ -37,7 +38,7 @@ def run(*command):
 def rendered(manual):
     """Returns the manual as unwrapped text, without header and footer."""
     done = run(find_program("mandoc"), "-Tutf8", "-Owidth=1000",
-               str(DOC / manual))
+               str(GENERATED / manual))
     assert done.returncode == 0, done
     return body(re.sub(".\b", "", done.stdout))
 
@@ -57,7 +58,7 @@ def section(manual, title):
 def test_groff_prints_no_warnings(manual):
     """Uses the default line length."""
     done = run(find_program("groff"), "-mandoc", "-Tutf8", "-ww",
-               str(DOC / manual))
+               str(GENERATED / manual))
     assert (done.returncode, done.stderr) == (0, "")
 
 
@@ -400,7 +401,7 @@ def assert_accepted(directory, text, parser):
 
 def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):
     """Each commented-out setting shows its default."""
-    file = ROOT / "conf" / "ddns-mux.conf.example"
+    file = GENERATED / "ddns-mux.conf.example"
     original = re.sub(r'"ZXhhbXBsZSBv[^"]+"', '"c2VjcmV0IG5vdCBzaG93bg=="',
                       file.read_text(encoding="ascii"))
     whole = re.sub(r"^(\t*)#(\w+ = .*;)$", r"\1\2", original,
