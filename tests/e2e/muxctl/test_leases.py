@@ -238,6 +238,7 @@ def test_memory_is_bounded_for_each_response(make_site, size_mib, status):
 
 
 @pytest.mark.full
+@pytest.mark.cpu_bound
 def test_memory_is_bounded_for_the_zones(make_site):
     """By compression, a record of 14 octets has two names of 255."""
     def transfer(r):

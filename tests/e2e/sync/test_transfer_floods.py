@@ -87,6 +87,7 @@ def run_against(stack, tmp_path, target, *words, **options):
     return muxctl("-f", file, *words, status=None, **options)
 
 
+@pytest.mark.cpu_bound
 def test_muxctl_reports_a_flood(stack, tmp_path):
     done = run_against(stack, tmp_path, Flooder(new_contact, FLOOD),
                        "sync", ZONE, "--from", "t1", "--yes",
