@@ -10,6 +10,7 @@ import dns.update
 from harness.real import FORWARD, HOST
 from harness.real.keys import CLIENT_KEY
 from harness.wait import TIMEOUT_S
+from harness.wire import next_ident
 
 # For updates that cost PowerDNS a second or two of CPU time, which can take far
 # longer than the default timeout on a loaded host.
@@ -22,7 +23,7 @@ def signed(message, key=CLIENT_KEY):
 
 
 def add(*hosts, zone=FORWARD, key=CLIENT_KEY):
-    message = signed(dns.update.Update(zone), key)
+    message = signed(dns.update.Update(zone, id=next_ident()), key)
     for host in hosts:
         message.add(host, 300, "A", "192.0.2.1")
     return message
@@ -53,7 +54,7 @@ def make_update(key, lines, zone=FORWARD):
     "prereq", and names are relative to the zone unless they end in a dot:
     "add www 60 A 192.0.2.1", "delete www [A [192.0.2.1]]", "nxdomain www",
     "yxdomain www", "nxrrset www A", "yxrrset www A [192.0.2.1]"."""
-    update = dns.update.UpdateMessage(zone)
+    update = dns.update.UpdateMessage(zone, id=next_ident())
     methods = {"delete": update.delete,
                "nxdomain": update.absent, "nxrrset": update.absent,
                "yxdomain": update.present, "yxrrset": update.present}

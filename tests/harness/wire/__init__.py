@@ -109,8 +109,13 @@ def opt(size=1232, options=b"", version=0, flags=0, owner=b"\0", rcode=0):
     return rr(owner, OPT, size, ttl, options)
 
 
-# Sequential IDs keep messages signed in the same second distinct.
 _idents = itertools.count(random.randrange(0x10000))
+
+
+def next_ident():
+    """Returns a message ID. Random ones would at times make two equal updates
+    identical, and ddns-mux would take the second for a retransmission."""
+    return next(_idents) & 0xffff
 
 
 def message(updates=(), prereqs=(), additional=(), zone=ZONE, ident=None,
@@ -123,7 +128,7 @@ def message(updates=(), prereqs=(), additional=(), zone=ZONE, ident=None,
     for i, number in enumerate(counts or ()):
         numbers[i] = numbers[i] if number is None else number
     if ident is None:
-        ident = next(_idents) & 0xffff
+        ident = next_ident()
     head = struct.pack(">6H", ident, flags, *numbers)
     return head + b"".join(b"".join(s) for s in sections)
 
