@@ -99,7 +99,7 @@ def check_outage_is_healed(site):
 
 def write_metrics(site):
     """Follows MONITORING 2 until the node exporter has the file."""
-    setting, commands, *_ = guide.section("MONITORING 2")
+    _, setting, commands, *_ = guide.section("MONITORING 2")
     site.kea.run("mkdir -p /var/lib/prometheus/node-exporter")
     site.do(setting, with_settings)
     site.do(commands._replace(commands=commands.commands[:2]))
