@@ -115,6 +115,8 @@ def test_hint_does_not_overwrite_a_newer_update(rig):
 
 @pytest.mark.slow
 def test_pass_takes_over_a_backlog_of_hints(rig):
+    """Hints for one name are sent one by one. In groups, most of them would
+    arrive before the pass."""
     daemon, _, second = rig.start("pdns", "pdns")
     link, hints = daemon.links[second], []
 
@@ -124,11 +126,11 @@ def test_pass_takes_over_a_backlog_of_hints(rig):
         hints.append(link.updates - before)
     with daemon.without(second):
         for n in range(400):
-            daemon.update(f"add n{n} 60 A 192.0.2.1")
+            daemon.update("delete host TXT", f"add host 60 TXT {n}")
         link.on_update = lambda: time.sleep(0.03)
         link.on_transfer = count_hints
     eventually(lambda: len(hints) > 1, True)
-    assert hints[1] <= 8  # the batch in flight
+    assert hints[1] <= 1  # the one in flight
     link.on_update = None
     rig.verify(daemon)
 
