@@ -6,7 +6,7 @@ import time
 
 import pytest
 
-from harness.mux import ENDLESS_MS, NO_DEADLINE
+from harness.mux import ENDLESS_MS, NO_DEADLINE, has_thread_sanitizer
 from harness.scripted import fake
 from harness.scripted.fake import Gate, after, ok
 from harness.wait import TIMEOUT_S, wait_for
@@ -56,6 +56,9 @@ def test_idle_shutdown_is_quick(start, targets):
     assert time.monotonic() - started < DRAIN_S
 
 
+# https://github.com/llvm/llvm-project/pull/138599
+@pytest.mark.skipif(has_thread_sanitizer(), reason="ThreadSanitizer can leave "
+                    "all signals blocked if they arrive in quick succession")
 def test_signal_storm_is_survived(start, targets):
     """No process exits, and a later SIGCHLD is still handled."""
     daemon = start(targets("one"), workers=2, **NO_DEADLINE)

@@ -97,6 +97,11 @@ def has_sanitizer():
         re.search(b"__[at]san_init", pathlib.Path(BINARY).read_bytes()))
 
 
+@functools.cache
+def has_thread_sanitizer():
+    return is_built() and b"__tsan_init" in pathlib.Path(BINARY).read_bytes()
+
+
 def muxctl(*words, status=0, **options):
     """Runs ddns-muxctl, and returns the CompletedProcess. Asserts the exit
     status, unless that is None. options are those of subprocess.run()."""
