@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 #include <sys/socket.h>
+#include <sys/syscall.h>
 #include <sys/types.h>
 
 #include <netinet/in.h>
@@ -58,6 +59,17 @@ static const char *const denied[] = {"open", "openat", "openat2", "stat",
 
 /* Upper bound on the bytes that libseccomp needs to compile a filter. */
 #define LOAD_MEMORY_SIZE (1 << 20)
+
+/*
+ * The flags that a worker must not send with: Landlock may not check the port
+ * of a TCP Fast Open. socketcall(2) has its flags in memory. The filter would
+ * test an unused register in their place, and refuse valid calls.
+ */
+#ifdef SYS_socketcall
+#define DENIED_SEND_FLAGS 0
+#else
+#define DENIED_SEND_FLAGS MSG_FASTOPEN
+#endif
 
 #define COUNT(list) (sizeof(list) / sizeof((list)[0]))
 #define IS(n, value) SCMP_CMP(n, SCMP_CMP_EQ, value, 0)
@@ -118,9 +130,8 @@ add_argument_rules(scmp_filter_ctx filter)
 	    {"setsockopt", 2, {IS(1, SOL_SOCKET), IS(2, SO_RCVBUF)}},
 	    {"setsockopt", 2, {IS(1, SOL_SOCKET), IS(2, SO_LINGER)}},
 	    {"getsockopt", 2, {IS(1, SOL_SOCKET), IS(2, SO_ERROR)}},
-	    /* Landlock may not check the port of a TCP Fast Open. */
-	    {"sendto", 1, {IS_MASKED(3, MSG_FASTOPEN, 0)}},
-	    {"sendmsg", 1, {IS_MASKED(2, MSG_FASTOPEN, 0)}},
+	    {"sendto", 1, {IS_MASKED(3, DENIED_SEND_FLAGS, 0)}},
+	    {"sendmsg", 1, {IS_MASKED(2, DENIED_SEND_FLAGS, 0)}},
 	    {"shutdown", 1, {IS(1, SHUT_WR)}},
 	    /* Required by abort(). */
 	    {"tgkill", 1, {IS(0, (scmp_datum_t)getpid())}},

@@ -205,7 +205,9 @@ use_tcp(void)
 		return errno;
 	while (conn == -1 && tries-- > 0)
 		conn = sock_accept(listening_fd, &from);
-	return conn == -1 ? errno : sock_error(fd);
+	if (conn == -1 || sock_shutdown_write(conn) == -1)
+		return errno;
+	return sock_error(fd);
 }
 
 static int

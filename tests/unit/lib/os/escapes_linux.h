@@ -84,6 +84,32 @@ try_fast_open_sendmsg(void)
 	    MSG_FASTOPEN));
 }
 
+#ifdef SYS_socketcall
+#include <linux/net.h>
+
+/* Sends on an invalid descriptor, with all bits set in the unused registers. */
+static int
+send_by_socketcall(int call)
+{
+	const struct msghdr msg = {0};
+	const long args[] = {-1, (long)&msg, 0, 0, 0, 0};
+
+	return result(syscall(SYS_socketcall, call, args, -1L, -1L));
+}
+
+static int
+use_socketcall_sendto(void)
+{
+	return send_by_socketcall(SYS_SENDTO);
+}
+
+static int
+use_socketcall_sendmsg(void)
+{
+	return send_by_socketcall(SYS_SENDMSG);
+}
+#endif
+
 static int
 try_setsockopt(void)
 {
