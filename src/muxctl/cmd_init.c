@@ -203,9 +203,10 @@ create_file(struct init *init, const char *stem, const char *suffix)
 	fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
 	if (fd == -1) {
 		(void)fail(path,
-		    errno == EEXIST   ? "already exists; move it away"
-		    : errno == ENOENT ? "its directory is missing; create it"
-				      : strerror(errno));
+		    errno == EEXIST ? "already exists; move it away"
+		    : errno == ENOENT
+			? "its directory is missing; create it with mode 755"
+			: strerror(errno));
 		return -1;
 	}
 	init->ncreated++;
@@ -437,10 +438,12 @@ print_next_steps(const struct init *init)
 	for (i = 0; i < init->ntargets; i++)
 		printf("   ddns-muxctl%s%s export PROGRAM %s\n", option, file,
 		    init->targets[i].name);
-	printf("\n3. Start ddns-mux, and test each zone on each server.\n"
+	printf("\n3. Enable and start ddns-mux. Test each zone on each "
+	       "server.\n"
 	       "   ddns-muxctl%s%s probe\n"
 	       "   ddns-muxctl%s%s wait --timeout 60\n"
-	       "\n4. Set up Kea. On a BSD, see also INSTALL.md.\n"
+	       "\n4. Set up Kea, and enable its services. On a BSD, see also "
+	       "INSTALL.md.\n"
 	       "\n5. Test with a new lease.\n"
 	       "\n6. Compare DNS with Kea's leases, and turn on the regular "
 	       "repair.\n",

@@ -129,8 +129,8 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 	size_t i;
 
 	if (!data->key->is_unsigned) {
-		sbuf_add(out, "# Include this file in named.conf. Only root "
-			      "and named should read it.\n");
+		sbuf_add(out, "# Include this file in named.conf. Give it the "
+			      "group of named, and mode 640.\n");
 		add_name(out, "key ", &data->key->name, QUOTING_DNS, " {\n");
 		sbuf_addf(out, "    algorithm %s;\n    secret \"%s\";\n};\n\n",
 		    data->key->alg->text, data->secret);
@@ -168,7 +168,7 @@ export_format_knot(struct sbuf *out, const struct export_data *data)
 
 	sbuf_add(out, "# Include this file in knot.conf, before the zones.\n");
 	if (!data->key->is_unsigned) {
-		sbuf_add(out, "# Only root and Knot should read it.\n");
+		sbuf_add(out, "# Give it the group of Knot, and mode 640.\n");
 		add_name(out, "key:\n  - id: ", key, QUOTING_DNS, "\n");
 		sbuf_addf(out, "    algorithm: %s\n    secret: %s\n\n",
 		    data->key->alg->text, data->secret);

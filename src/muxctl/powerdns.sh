@@ -78,6 +78,8 @@ check_database() {
   [ "$(id -u)" = 0 ] || remedy='Run this script as root on the name server.'
   quietly pdnsutil list-all-zones ||
       refuse "pdnsutil cannot read the database. $remedy"
+  command -v pdns_server >/dev/null ||
+      refuse 'cannot find pdns_server. Add its directory to PATH.'
   [ "$(value "$active" config-dir)" -ef "$(value "$stored" config-dir)" ] ||
       refuse "PowerDNS uses other files than pdnsutil. Run $with_options."
   all_zones=$(pdnsutil list-all-zones 2>/dev/null)
@@ -237,7 +239,7 @@ restart() {
 
 activate() {
   if [ -z "$running" ]; then
-    echo 'PowerDNS is not running; start it'
+    echo 'PowerDNS is not running; enable and start it'
   elif is_on "$running" dnsupdate; then
     quietly pdns_control rediscover # finds zones that are new
   else
@@ -251,6 +253,8 @@ activate() {
 }
 
 main() {
+  # After "su" without "-", root has the PATH of an ordinary user.
+  export PATH="$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin"
   read_settings
   check_all "$@"
   if ! is_on "$active" dnsupdate; then

@@ -123,8 +123,8 @@ def test_names_and_zones_are_optional(stack, tmp_path):
 def test_init_names_a_missing_directory(stack, tmp_path):
     trial = Trial(stack, tmp_path, str)
     init = "ddns-muxctl -f new/conf init --zone example.org one=192.0.2.1"
-    assert "its directory is missing; create it" in trial.shell(init, 3)
-    trial.shell(f"mkdir new; {init}")
+    assert "is missing; create it with mode 755" in trial.shell(init, 3)
+    trial.shell(f"mkdir -m 755 new; {init}")
 
 
 @pytest.mark.core
