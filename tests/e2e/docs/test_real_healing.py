@@ -8,10 +8,10 @@ import pytest
 from harness import ROOT
 from harness.guides import guide
 from harness.guides.guide_site import (ADDRESSES, D2, GUIDE_ZONES, follows,
-                                       packaged_dhcp, quick_start,
+                                       new_host, packaged_dhcp, quick_start,
                                        with_settings)
-from harness.guides.hosts import LIMIT, DhcpClient
-from harness.guides.site_check import answers, check_site
+from harness.guides.hosts import LIMIT
+from harness.guides.site_check import answers, check_site, lease_answers
 from harness.guides.systemd_host import BootedHost
 from harness.host import needs
 from harness.wait import eventually, wait_for
@@ -43,22 +43,11 @@ def follow_readme(site):
         TIMER, f"[Timer]\nOnCalendar=*:*:0/{TIMER_S}\nAccuracySec=1s\n")
 
 
-def new_host(site, name):
-    """Returns a DHCP client that has a lease."""
-    site.number += 1
-    client = site.stack.enter_context(
-        DhcpClient(site.network, name, f"192.0.2.{site.number}"))
-    client.lease(name)
-    return client
-
-
 def wait_for_records(site, running, gone=()):
     expected = {}
     for client in *running, *gone:
-        name = f"{client.name}.example.org."
-        reverse = f"{client.address.rpartition('.')[2]}.{GUIDE_ZONES[1]}."
-        expected[f"{name} A"] = [client.address] if client in running else []
-        expected[f"{reverse} PTR"] = [name] if client in running else []
+        for query, data in lease_answers(client).items():
+            expected[query] = data if client in running else []
     for server in map(site.host, SERVERS):
         wait_for(lambda s=server: answers(s, expected) == expected,
                  f"{server.name} lacks {expected}", TIMER_S + LIMIT)
@@ -100,7 +89,7 @@ def check_outage_is_healed(site):
 def write_metrics(site):
     """Follows MONITORING 2 until the node exporter has the file."""
     _, setting, commands, *_ = guide.section("MONITORING 2")
-    site.kea.run("mkdir -p /var/lib/prometheus/node-exporter")
+    site.kea.run("install -d /var/lib/prometheus/node-exporter")
     site.do(setting, with_settings)
     site.do(commands._replace(commands=commands.commands[:2]))
 

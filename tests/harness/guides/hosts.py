@@ -19,6 +19,7 @@ PATH = ":".join([str(pathlib.Path(mux.BINARY).resolve().parent),
                  "/usr/sbin", "/usr/bin", "/sbin", "/bin"])
 ENVIRONMENT = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root"}
 LIMIT = 60
+UMASK = "077"  # no guide may rely on a more generous one
 LIBC = ctypes.CDLL(None)
 
 HOST_SCRIPT = """
@@ -130,6 +131,8 @@ class Network(Namespace):
 class Host(Namespace):
     """A host that runs commands in a root shell."""
 
+    limit_s = LIMIT  # for one command
+
     def __init__(self, network, name, address):
         super().__init__(["-m", "-n", "-u"], HOST_SCRIPT)
         self.network, self.name, self.address = network, name, address
@@ -170,10 +173,11 @@ class Host(Namespace):
     def shell(self, script):
         """Runs a script; returns the CompletedProcess, even on failure."""
         done = subprocess.run(
-            self.enter("sh", "-c", f"cd {self.directory}\n{script}"),
+            self.enter("sh", "-c",
+                       f"umask {UMASK}; cd {self.directory}\n{script}"),
             stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-            stderr=subprocess.STDOUT, text=True, timeout=LIMIT, check=False,
-            cwd="/", env=ENVIRONMENT)
+            stderr=subprocess.STDOUT, text=True, timeout=self.limit_s,
+            check=False, cwd="/", env=ENVIRONMENT)
         # That command returns before BIND has loaded the new zones.
         if "rndc reconfig" in script:
             wait_for(lambda: self.shell(HAS_BIND_LOADED).returncode == 0,
@@ -185,10 +189,11 @@ class Host(Namespace):
         assert done.returncode == 0, f"{self.name}# {script}\n{done.stdout}"
         return done.stdout
 
-    def write(self, path, text):
+    def write(self, path, text, umask="022"):
         """Writes a file. An existing file keeps its mode."""
-        subprocess.run(self.enter("tee", path), input=text, text=True,
-                       stdout=subprocess.DEVNULL, check=True, cwd="/")
+        subprocess.run(
+            self.enter("sh", "-c", f'umask {umask}; cat >"$0"', path),
+            input=text, text=True, check=True, cwd="/")
 
     # Services
 
@@ -231,9 +236,14 @@ class Host(Namespace):
             self.stop(name)
         self.start(name, **environment)
 
-    def enable(self, unit):
-        """This host has no systemd, so only checks that the unit exists."""
-        assert (ROOT / f"debian/ddns-mux.{unit}").exists()
+    def enable(self, *arguments):
+        """Emulates "systemctl enable". This host has no timers and does not
+        boot, so it only checks that each unit exists, and obeys --now."""
+        for unit in set(arguments) - {"--now"}:
+            if unit not in SERVICES:
+                assert (ROOT / f"debian/ddns-mux.{unit}").exists()
+            elif "--now" in arguments and unit not in self.running:
+                self.start(unit)
 
     def log(self, name):
         return self.running[name].log

@@ -74,6 +74,14 @@ def answers(host, queries):
         return {query: answer(host.address, query) for query in queries}
 
 
+def lease_answers(client):
+    """Returns the answers() that a DHCP client's lease must cause."""
+    name = f"{client.name}.{DOMAIN}."
+    address = ipaddress.ip_address(client.address)
+    return {f"{name} A": [str(address)],
+            f"{address.reverse_pointer}. PTR": [name]}
+
+
 class Check:
     """The steps of check_site(), and the records that they must leave."""
 
@@ -93,11 +101,8 @@ class Check:
                    {host.name: self.expected for host in running})
 
     def take_lease(self):
-        name = next(_names)
-        self.client.lease(name.partition(".")[0])
-        address = ipaddress.ip_address(self.client.address)
-        self.lease = {f"{name} A": [str(address)],
-                      f"{address.reverse_pointer}. PTR": [name]}
+        self.client.lease(next(_names).partition(".")[0])
+        self.lease = lease_answers(self.client)
         self.expect(self.lease)
 
     def release_lease(self):

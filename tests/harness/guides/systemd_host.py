@@ -8,13 +8,14 @@ import contextlib
 import json
 import os
 import pathlib
+import shlex
 import shutil
 import signal
 import subprocess
 import tempfile
 
 from harness import ROOT, mux
-from harness.guides.hosts import SERVICES, Host
+from harness.guides.hosts import SERVICES, UMASK, Host
 from harness.host.namespace import sh
 from harness.host.process import children
 from harness.wait import wait_for
@@ -119,7 +120,8 @@ class SystemdHost:
                 and name.startswith(("build", ".git", "autom4te"))])
         # The variables only shorten the build.
         self.run("env", "-C", "/usr/src/ddns-mux", "CFLAGS=-O0",
-                 "MAKEFLAGS=-j2", "sh", "-ec", script, timeout=BUILD_LIMIT)
+                 "MAKEFLAGS=-j2", "sh", "-ec", f"umask {UMASK}\n{script}",
+                 timeout=BUILD_LIMIT)
 
     def configure(self, targets, **settings):
         """Writes the configuration, with the package's user and paths."""
@@ -210,21 +212,25 @@ class BootedHost(Host):
         return ["nsenter", "--all", f"--target={self.systemd.pid}", "env",
                 f"PATH={BOOTED_PATH}", *command]
 
-    def enable(self, unit):
-        self.systemd.run("systemctl", "enable", "--now", unit)
+    def enable(self, *arguments):
+        self.run(shlex.join(["systemctl", "enable", *arguments]))
 
     def stop(self, name):
-        self.systemd.run("service", name, "stop")
+        self.run(f"service {name} stop")
 
     def report(self):
         return self.shell("journalctl -n 60").stdout
 
     def restart(self, name):
-        self.systemd.run("service", name, "restart")
-        # Kea's units do not wait until it listens.
+        self.run(f"service {name} restart")
+        self.wait_until_ready(name)
+
+    def wait_until_ready(self, name):
+        """Kea's units do not wait until it listens."""
+        self.run(f"systemctl is-active {name}")
         ready = SERVICES[name].ready
         if not ready.startswith("$ "):
-            ready = (f"$ journalctl _PID={self.systemd.show('MainPID', name)}"
-                     f" | grep '{ready}'")
+            pid = self.run(f"systemctl show --value -p MainPID {name}").strip()
+            ready = f"$ journalctl -b _PID={pid} | grep '{ready}'"
         wait_for(lambda: self.shell(ready[2:]).returncode == 0,
-                 f"{name} does not start")
+                 f"{name} does not start", self.limit_s)
