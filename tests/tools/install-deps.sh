@@ -109,6 +109,10 @@ package	systemd	systemd-analyze
 i386	gcc-i686-linux-gnu	i686-linux-gnu-gcc
 s390x	gcc-s390x-linux-gnu	s390x-linux-gnu-gcc
 s390x	qemu-user	qemu-s390x
+arm64	gcc-aarch64-linux-gnu	aarch64-linux-gnu-gcc
+arm64	qemu-user	qemu-aarch64
+armv6	gcc-arm-linux-gnueabihf	arm-linux-gnueabihf-gcc
+armv6	qemu-user	qemu-arm
 galera	mariadb-server	wsrep_sst_rsync
 galera	galera-4	/usr/lib*/galera/libgalera_smm.so
 galera	galera-arbitrator-4	garbd
@@ -117,6 +121,12 @@ galera	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
 coverage	gcovr	gcovr
 fresh	debootstrap	debootstrap
 sudo	sudo	sudo
+dhcp6	kea-dhcp6-server	kea-dhcp6
+stock	qemu-system-x86	qemu-system-x86_64
+stock	e2fsprogs	mkfs.ext4
+stock	openssh-client	ssh
+stock	dhcpcd-base	dhcpcd
+stock	iproute2	ip
 '
 
 info()
