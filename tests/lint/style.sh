@@ -46,7 +46,7 @@ done
 
 # Require POSIX sh, except for "test -nt", which all supported shells have.
 for f in $scripts .ci/run debian/ddns-mux.init debian/ddns-mux.p*; do
-	dash -n "$f" && shellcheck -s sh -S warning -e SC3013 "$f" >&2 ||
+	dash -n "$f" && shellcheck -x -s sh -S warning -e SC3013 "$f" >&2 ||
 	    error "$f: not POSIX sh"
 done
 # These scripts share variables with rc.subr.

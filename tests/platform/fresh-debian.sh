@@ -5,8 +5,9 @@
 #
 #	sh tests/platform/fresh-debian.sh [--container | --sudo | --user]
 #	    RELEASE [command]
+#	sh tests/platform/fresh-debian.sh --package RELEASE
 #
-# RELEASE is bookworm, trixie or sid, for example.  A command replaces the two.
+# RELEASE is bookworm, trixie or testing.  A command replaces the two.
 # Requires root.  The system is created in build-RELEASE/root, and remains there
 # until the next run.  MIRROR selects another Debian mirror.  FRESH_ROOT is the
 # absolute path of another directory for the system.  If that exists, it is used
@@ -18,6 +19,8 @@
 #              and no IPv6
 # --sudo       as an ordinary user who may use sudo
 # --user       as an ordinary user, after root has installed the packages
+#
+# With --package, root builds and installs the package as README says instead.
 
 set -eu
 cd "$(dirname "$0")/../.."
@@ -34,7 +37,7 @@ case ${1-} in
 	sed -n '3,/^$/s/^# \{0,1\}//p' tests/platform/fresh-debian.sh
 	exit
 	;;
---container | --sudo | --user)
+--container | --sudo | --user | --package)
 	situation=${1#--}
 	shift
 	;;
@@ -44,46 +47,9 @@ case ${1-} in
 esac
 [ "$(id -u)" -eq 0 ] || fail "run as root"
 release=$1
-base=$(pwd)/build-$release/base
 root=${FRESH_ROOT:-$(pwd)/build-$release/root}
 commands=${2-'sh tests/demo.sh && sh tests/check.sh'}
-install='sh tests/tools/install-deps.sh build demo unit python core'
-
-# The base system is kept, and copied for each run.
-bootstrap()
-{
-	sh tests/tools/install-deps.sh fresh
-	echo "fresh-debian: running debootstrap for $release"
-	rm -rf "$base" "$base.new"
-	mkdir -p "$base.new"
-	debootstrap --variant=minbase "$release" "$base.new" \
-	    "${MIRROR:-http://deb.debian.org/debian}" >"$base.log" 2>&1 ||
-	    fail "debootstrap failed; see $base.log"
-	mv "$base.new" "$base"
-}
-
-# run_inside COMMAND ...: runs it in the source directory, without a terminal.
-# The tests create namespaces and overlays, which a chroot would not allow.  The
-# mounts and all processes end with the PID namespace.  /proc/sys is read-only,
-# because installing a package can run sysctl.
-run_inside()
-{
-	unshare --mount --pid --fork --kill-child sh -euc '
-	    mount --make-rprivate /
-	    mount --bind "$1" "$1"
-	    cd "$1"
-	    mount -t proc proc proc
-	    mount --bind -o ro proc/sys proc/sys
-	    mount -t tmpfs -o mode=755 none run
-	    mount --rbind /dev dev
-	    mount --rbind /sys sys
-	    pivot_root . mnt
-	    umount -l /mnt
-	    cd /usr/src/ddns-mux
-	    shift
-	    env -i HOME=/root PATH=/usr/sbin:/usr/bin:/sbin:/bin "$@" &
-	    wait $!' sh "$root" "$@"
-}
+. tests/platform/debian-root.sh
 
 run_as_root()
 {
@@ -132,19 +98,15 @@ run_as_user()
 	run_unprivileged "$install"
 }
 
+run_as_package()
+{
+	commands=$(package_commands) && run_inside sh -ec "$commands"
+}
+
 boot_links()
 {
 	(cd "$root" && find etc -type l \
 	    \( -path '*.wants/*' -o -path 'etc/rc?.d/S*' \) | sort)
-}
-
-create_root()
-{
-	[ -d "$base" ] || bootstrap
-	cp -a "$base" "$root"
-	mkdir -p "$root/usr/src/ddns-mux"
-	git ls-files -z | tar -c --null -T - |
-	    tar -x -C "$root/usr/src/ddns-mux"
 }
 
 if [ -n "${FRESH_ROOT-}" ]; then
@@ -158,5 +120,6 @@ create_root
 boot_links >"$root.links"
 "run_as_$situation" || fail "$release: failed"
 enabled=$(boot_links | comm -13 "$root.links" - | grep -v /user/ || true)
-[ -z "$enabled" ] || fail "$release: services were enabled: $enabled"
+[ -z "$enabled" ] || [ "$situation" = package ] ||
+    fail "$release: services were enabled: $enabled"
 echo "fresh-debian: $release: passed"

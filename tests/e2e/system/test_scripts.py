@@ -47,7 +47,8 @@ def override(script, functions):
 
 
 @pytest.mark.parametrize("script", ["check.sh", "demo.sh",
-                                    "platform/fresh-debian.sh"])
+                                    "platform/fresh-debian.sh",
+                                    "platform/stock-debian.sh"])
 def test_help_succeeds(run, script):
     done = run(f"{script} --help")
     assert done.returncode == 0 and f"sh tests/{script}" in done.stdout
