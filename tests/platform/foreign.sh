@@ -99,9 +99,12 @@ make -j"$jobs" --no-print-directory check LOG_FLAGS="$run" \
 [ "$arch" = i386 ] || exit 0
 
 # Exercise the seccomp filter with the i386 system calls.
-printf '#!/bin/sh\nexec %s %s "$@"\n' "$run" "$build/ddns-mux" >run-ddns-mux
-chmod +x run-ddns-mux
+mkdir -p run
+for name in ddns-mux ddns-muxctl; do
+	printf '#!/bin/sh\nexec %s %s "$@"\n' "$run" "$build/$name" >"run/$name"
+	chmod +x "run/$name"
+done
 cd ../tests/e2e
-DDNS_MUX=$build/run-ddns-mux PYTHONDONTWRITEBYTECODE=1 exec /usr/bin/python3 \
+DDNS_MUX=$build/run/ddns-mux PYTHONDONTWRITEBYTECODE=1 exec /usr/bin/python3 \
     -I -B -m pytest -q frontend/test_client_udp.py frontend/test_client_tcp.py \
     targets/test_target_udp.py targets/test_target_tcp.py

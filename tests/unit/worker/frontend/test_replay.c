@@ -61,9 +61,12 @@ message(uint64_t n, uint64_t time_signed)
 	struct request req = {
 	    .tsig = {.time_signed = time_signed, .fudge_s = 300}};
 	uint64_t mac[4] = {mix(n + 1), mix(n + 2), mix(n + 3), mix(n + 4)};
+	size_t i;
 
+	/* Little-endian on every host, so that the same numbers collide. */
 	req.request_mac.len = sizeof(mac);
-	memcpy(req.request_mac.data, mac, sizeof(mac));
+	for (i = 0; i < sizeof(mac); i++)
+		req.request_mac.data[i] = (uint8_t)(mac[i / 8] >> (i % 8 * 8));
 	return req;
 }
 
