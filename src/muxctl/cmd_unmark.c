@@ -2,6 +2,7 @@
 #include "muxctl/cmd_unmark.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "lib/base/mono.h"
@@ -19,6 +20,7 @@ struct run {
 	struct unmark_record *records;
 	size_t count, capacity;
 	size_t counts[CONF_TARGETS_MAX]; /* of the records, by target */
+	bool is_listed; /* the unknown records have been printed */
 };
 
 /* Stores a transferred record if it is to be deleted. */
@@ -35,6 +37,8 @@ collect(struct session *session, size_t target, const struct record *record,
 	if (!name_is_subdomain(&rr.owner, &marker_owner))
 		return;
 	if (!unmark_parse(session->zone, target, &rr, &found)) {
+		if (run->is_listed)
+			return;
 		printf("%s %s: ", session->conf->targets[target].name,
 		    run->zone);
 		differences_print_rr("keeping an unknown record: ", &rr);
@@ -53,6 +57,25 @@ collect(struct session *session, size_t target, const struct record *record,
 	}
 	run->records[run->count++] = found;
 	run->counts[target]++;
+}
+
+/*
+ * Replaces run->records with what the targets have now. Returns false unless
+ * all targets were read. Suppose that one is down, and alone keeps its marker.
+ * A daemon would later take it for the only current copy.
+ * Test: test_nothing_is_deleted_while_a_target_is_unusable.
+ */
+static bool
+read_records(struct run *run)
+{
+	struct session_receiver receiver = {.receive = collect, .arg = run};
+	target_set targets = run->session->targets;
+
+	run->count = 0;
+	memset(run->counts, 0, sizeof(run->counts));
+	session_read_zone(run->session, &receiver);
+	run->is_listed = true;
+	return run->session->targets == targets;
 }
 
 /* Sends the session's update. Fails the target unless it is accepted. */
@@ -109,7 +132,7 @@ add_deletion(struct builder *builder, const struct name *zone,
 
 /* Deletes the records in their order. Returns false at the first failure. */
 static bool
-delete_records(const struct run *run)
+delete_records(struct run *run)
 {
 	const struct unmark_record *next = run->records,
 				   *end = next + run->count;
@@ -117,6 +140,7 @@ delete_records(const struct run *run)
 	struct batch batches[CONF_TARGETS_MAX];
 	size_t t;
 
+	sort_records(run->records, run->count);
 	for (t = 0; t < CONF_TARGETS_MAX; t++)
 		batch_init(&batches[t]);
 	while (next < end) {
@@ -142,29 +166,26 @@ static enum cmd_unmark_status
 find_and_delete(struct run *run, bool is_confirmed)
 {
 	struct session *session = run->session;
-	struct session_receiver receiver = {.receive = collect, .arg = run};
-	target_set targets = session->targets;
-	size_t t;
+	size_t ndeleted, t;
 
-	session_read_zone(session, &receiver);
-	/*
-	 * Require all targets. Suppose that one is down, and alone keeps its
-	 * marker. A daemon would later take it for the only current copy.
-	 * Test: test_nothing_is_deleted_while_a_target_is_unusable.
-	 */
-	if (session->targets != targets)
+	if (!read_records(run))
 		return UNMARK_FAILED;
-	TARGETS_FOREACH (t, targets)
+	TARGETS_FOREACH (t, session->targets)
 		printf("%s %s: bookkeeping records to delete: %zu\n",
 		    session->conf->targets[t].name, run->zone, run->counts[t]);
 	if (run->count == 0)
 		return UNMARK_DONE;
 	if (!ctl_client_confirm(is_confirmed))
 		return UNMARK_DECLINED;
-	sort_records(run->records, run->count);
 	if (!check_permissions(session) || !delete_records(run))
 		return UNMARK_FAILED;
-	printf("%s: bookkeeping records deleted: %zu\n", run->zone, run->count);
+	ndeleted = run->count;
+	/* Read again: Knot can apply the last update of the stopped daemon up
+	 * to a second late. */
+	if (!read_records(run) || !delete_records(run))
+		return UNMARK_FAILED;
+	ndeleted += run->count;
+	printf("%s: bookkeeping records deleted: %zu\n", run->zone, ndeleted);
 	return UNMARK_DONE;
 }
 

@@ -259,6 +259,24 @@ def test_unmark_deletes_in_growing_batches(ctl, pair):
     assert [len(r.msg.updates) for r in batches] == [1, 1]
 
 
+def test_unmark_deletes_a_stamp_that_arrives_late(ctl, pair):
+    """The server still has an update of the stopped daemon in its queue."""
+    server, queue = pair[0], [STAMP]
+    add(server, MARKER)
+    on_update(server, fake.both(lambda _: queue and add(server, queue.pop()),
+                                server.serve))
+    assert "deleted: 2\n" in ctl(pair)("unmark", "--yes").stdout
+    assert not has(server, "_ddns-mux")
+
+
+def test_unmark_fails_if_its_second_transfer_does(ctl, pair):
+    def fail_other_server(_):
+        pair[0].default = fake.disconnect
+    add(pair[1], STAMP)
+    on_update(pair[1], fake.both(fail_other_server, pair[1].serve))
+    assert "not finished" in ctl(pair)("unmark", "--yes", status=2).stderr
+
+
 def test_unmark_rejects_a_zone_too_long_for_stamps(ctl, pair):
     done = ctl(pair)("unmark", ".".join(["a" * 60] * 4), "--yes", status=3)
     assert "invalid zone name" in done.stderr
