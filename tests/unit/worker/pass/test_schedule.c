@@ -208,11 +208,12 @@ test_miss_shortens_the_backoff_after_a_short_pass(void **state)
 	    .compared_us = START,
 	    .retries = 20,
 	    .backoff_us = 8 * SECOND};
+	uint64_t due_us;
 
 	(void)state;
 	schedule_end_pass(&s, &failed, START + SECOND / 10);
-	assert_in_range(schedule_next(&s, &miss, START).due_us,
-	    START + SECOND / 2, START + SECOND);
+	due_us = schedule_next(&s, &miss, START).due_us;
+	assert_true(due_us >= START + SECOND / 2 && due_us <= START + SECOND);
 	schedule_end_pass(&s, &failed, START + 2 * SECOND);
 	assert_int_equal(schedule_next(&s, &miss, START).due_us,
 	    START + 10 * SECOND);
