@@ -20,6 +20,7 @@
 #include "muxctl/leases/resend.h"
 
 #define USER_NAME_SIZE 256
+#define SOCKET_FORMAT "{ \"socket-type\": \"unix\", \"socket-name\": \"%s\" }"
 
 /* For each DHCP server, the paths on Linux and on the BSDs. Older versions of
  * Kea suggest /tmp, but there any user could pose as Kea. */
@@ -84,16 +85,19 @@ add_server(struct survey *survey, const char *path)
 static bool
 fail_without_socket(const char *subject, const char *cause)
 {
+	const char *path =
+	    may_exist("/run") ? usual_sockets[0][0] : usual_sockets[0][1];
 	char text[KEA_ERROR_SIZE];
 
 	snprintf(text, sizeof(text),
 	    "%s; start Kea, or give the path of its UNIX socket.\n"
 	    "If it has none, add this line to \"Dhcp4\", and send SIGHUP to "
 	    "Kea:\n"
-	    "    \"control-socket\": { \"socket-type\": \"unix\", "
-	    "\"socket-name\": \"%s\" },",
-	    cause,
-	    may_exist("/run") ? usual_sockets[0][0] : usual_sockets[0][1]);
+	    "    \"control-socket\": " SOCKET_FORMAT ",\n"
+	    "If the file has the list \"control-sockets\", put this first in "
+	    "it instead:\n"
+	    "    " SOCKET_FORMAT ",",
+	    cause, path, path);
 	return fail(subject, text);
 }
 

@@ -270,7 +270,9 @@ def test_every_socket_must_exist(make_site, path):
     site = make_site()
     error = json.loads(site.run("--json", path, status=2).stdout)["error"]
     assert error.startswith(f"{path}: no such file")
-    assert '"control-socket": {' in error
+    # The error repeats the value as an entry for the list of Kea 3.
+    assert re.search(r'(?s)"control-socket": ({.*},).*"control-sockets".* \1$',
+                     error)
 
 
 @needs.root
