@@ -11,6 +11,7 @@ import pty
 import random
 import re
 import select
+import signal
 import subprocess
 import threading
 import time
@@ -492,6 +493,58 @@ def test_failed_target_must_be_disabled(rig, tmp_path, fault):
         assert listed(dhcp.repair()) == LOST
     dhcp.daemon.ctl("enable", failed.name)
     dhcp.assert_like_control()
+
+
+@pytest.mark.parametrize("zone", [CHILD, REVERSE6])
+def test_zone_whose_only_server_is_disabled_is_skipped(rig, tmp_path, zone):
+    zones = [*ZONES, CHILD]
+    dhcp = DhcpSite(rig, state_dir=str(tmp_path),
+                    keys=[KEA_GROUP | {"zones": zones}])
+    daemon, (main, branch), six = dhcp.daemon, rig.servers, dhcp.add_kea(Kea6)
+    groups = daemon.target_groups()
+    groups[0]["zones"] = [other for other in zones if other != zone]
+    groups[1]["zones"] = [zone]
+    daemon.rewrite(groups, daemon.keys, **daemon.settings)
+    daemon.ctl("reload")
+    with six.stopped():
+        six.conf["ddns-qualifying-suffix"] = CHILD
+    dhcp.wait_equal = daemon.wait  # the servers now have different zones
+    lose_updates(dhcp)
+    six.join("desk", 100)
+    six.insert("late", 101, f"late.{CHILD}")
+    with daemon.without(branch, fault="refused"):
+        advice = re.search(r'run "ddns-muxctl (disable \S+)"',
+                           dhcp.repair(status=2))
+        daemon.ctl(*advice[1].split())
+        before, after = dhcp.repair("--force").split("After the repair")
+        assert listed(after) == {"skipped desk 100", "skipped late 101"}
+        assert listed(before) == listed(after) | LOST
+        daemon.ctl("disable", main.name)
+        assert 'run "ddns-muxctl enable"' in dhcp.run(status=2)
+    for server in rig.servers:
+        daemon.ctl("enable", server.name)
+    daemon.wait()
+    assert listed(dhcp.repair()) == {"missing late 101"}
+
+
+def test_socket_is_added_beside_an_http_socket(dhcp):
+    if kea_version() < (3, 0):
+        pytest.skip("this Kea has only one control socket")
+    kea = dhcp.kea
+    del kea.conf["control-socket"]
+    kea.conf["control-sockets"] = [{
+        "socket-type": "http", "socket-address": HOST,
+        "socket-port": free_port()}]
+    kea.configure()
+    kea.process.send_signal(signal.SIGHUP)
+    wait_for(lambda: not os.path.exists(kea.socket), "the socket remains")
+    entry, = re.findall(r"(?m)^ +({.*}),$", dhcp.run(status=2))
+    kea.conf["control-sockets"].insert(
+        0, json.loads(entry) | {"socket-name": kea.socket})
+    kea.configure()
+    kea.process.send_signal(signal.SIGHUP)
+    wait_for(kea.answers, "Kea has no UNIX socket")
+    dhcp.run()
 
 
 def test_unusable_kea(dhcp):

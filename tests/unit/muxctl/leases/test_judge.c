@@ -40,7 +40,32 @@ static const struct row {
 	size_t nunjudged;
 	bool is_forced, is_synced, has_one_zone;
 	const char *key_name; /* NULL: any */
+	const char *disabled_zone; /* only the disabled target has it */
 } rows[] = {
+    /* A zone without an enabled target */
+    {"forward zone disabled", ".100 PTR pc.lab; .100 DHCID pc.lab",
+	".100 pc.lab; .101 tv no-ptr", .disabled_zone = "lab",
+	.found = "pc.lab .100 A disabled; tv .101 A absent"},
+    {"reverse zone disabled", FORWARD "; old A .102; old DHCID old",
+	".100 pc; .101 tv; .102 old ended",
+	.disabled_zone = "2.0.192.in-addr.arpa.",
+	.found = "old .102 A* ended; pc .100 PTR disabled; tv .101 A disabled; "
+		 "tv .101 PTR disabled"},
+    {"a lease that does not use the disabled zone", "", ".100 pc no-ptr",
+	.disabled_zone = "2.0.192.in-addr.arpa.", .found = "pc .100 A absent"},
+    {"a lease in a disabled zone replaces no PTR", REVERSE, ".100 tv.lab",
+	.disabled_zone = "lab",
+	.found = "pc .100 PTR other-lease; tv.lab .100 A disabled; "
+		 "tv.lab .100 PTR disabled"},
+    {"a lease in a disabled zone keeps its claim", "",
+	"10.0.1.1 pc =x no-ptr; .100 pc",
+	.disabled_zone = "2.0.192.in-addr.arpa.",
+	.found = "pc 10.0.1.1 A newer; pc .100 A disabled; "
+		 "pc .100 PTR disabled"},
+    {"but not to the name of another client", "pc DHCID pc",
+	"::a1 pc no-ptr; .100 pc =x", .disabled_zone = "2.0.192.in-addr.arpa.",
+	.found = "pc .100 A disabled; pc .100 PTR disabled; "
+		 "pc ::a1 AAAA absent"},
     /* Records */
     {"registered", REGISTERED, ".100 pc", .found = ""},
     {"ended", REGISTERED, ".100 pc ended",
@@ -374,7 +399,7 @@ static const struct row {
 static const char *const reasons[] = {"ended", "reassigned", "lone", "no-lease",
     "other-lease", "absent", "no-reverse", "previous", "static", "other-client",
     "other-address", "other-ptr", "newer", "blocked", "blocked-ptr", "invalid",
-    "no-zone", "unlisted"};
+    "no-zone", "unlisted", "disabled"};
 
 static const char *const zones[] = {"example.org.", "lab",
     "2.0.192.in-addr.arpa.", "1.0.10.in-addr.arpa.",
@@ -558,6 +583,23 @@ check_finding(const char *row, const struct finding *finding, const char *text)
 		fail_msg("%s: \"%s\" instead of \"%s\"", row, got, text);
 }
 
+/* Gives one zone to the disabled target alone. */
+static void
+disable_zone(struct conf *conf, const char *zone)
+{
+	static struct name parents[2], disabled;
+	size_t t;
+
+	parents[0] = to_name("org.");
+	parents[1] = to_name("arpa.");
+	disabled = to_name(zone);
+	for (t = 0; t < TARGETS; t++)
+		conf->targets[t].zones =
+		    (struct zone_set){parents, NELEMS(parents)};
+	zone_set_sort(&conf->targets[0].zones);
+	conf->targets[TARGETS].zones = (struct zone_set){&disabled, 1};
+}
+
 static void
 check_rule(struct row row)
 {
@@ -576,6 +618,8 @@ check_rule(struct row row)
 	conf_build(&conf, TARGETS + 1, &key, 1);
 	key.names = (struct zone_set){&key_name, 1};
 	build_site(&judge, row.has_one_zone ? 1 : NELEMS(zones));
+	if (row.disabled_zone != NULL)
+		disable_zone(&conf, row.disabled_zone);
 	if (row.is_synced)
 		conf.sync_zones = judge.zones;
 	while (next_item(&row.records, item))
