@@ -46,8 +46,8 @@ bool kea_json_fail(struct kea_server *server, const char *fmt, ...)
  * nothing if the server sends no DNS updates. */
 bool kea_json_read_config(struct kea_server *server,
     struct kea_response response, struct lease_config *config);
-/* Checks the response to "status-get". Fails if the server is in a state of
- * high availability in which it may lack leases. */
+/* Checks the response to "status-get". Fails if the server may lack leases, by
+ * its state of high availability or because it cannot reach its partner. */
 bool kea_json_check_status(struct kea_server *server,
     struct kea_response response);
 /*

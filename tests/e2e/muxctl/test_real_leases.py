@@ -26,7 +26,7 @@ from harness.host.syslog import syslog_of
 from harness.mux import audit_lines
 from harness.real import CHILD, FORWARD, HOST, REVERSE4, REVERSE6, ZONES
 from harness.real.dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6,
-                                    all_data, hook, next_second)
+                                    all_data, hook, next_second, packed)
 from harness.real.kea import dhcid_text, kea_version
 from harness.real.keys import random_key
 from harness.real.kinds import KINDS
@@ -36,6 +36,8 @@ D2_QUEUE = 1024  # requests
 STATE_RECLAIMED = 2
 BLOCKED = 4  # an exit status
 AGE_ERROR_S = 5  # a lease of this age is known to predate a reload
+HA_DELAY_MS = 5000
+UNACKED_MAX = 10  # Kea's default for max-unacked-clients
 LOST = {"stale gone 100", "missing new 102"}  # by lose_updates()
 
 
@@ -341,7 +343,7 @@ def test_deletions_use_the_key_of_kea(dhcp):
             if "gone." in str(entry)} == {"kea."}
 
 
-def test_records_can_be_restored_from_syslog(dhcp, tmp_path):
+def test_syslog_has_each_removed_record(dhcp, tmp_path):
     def logged(action):
         return dict(re.findall(
             rf"(?m)^<29>.* ddns-mux\[\d+\]: leases: {action} (.*); (.+)", log))
@@ -370,6 +372,38 @@ def test_records_can_be_restored_from_syslog(dhcp, tmp_path):
     dhcp.daemon.wait()
     dhcp.assert_no_repair()
     assert {line.split()[2] for line in before - all_data(server)} == {"DHCID"}
+
+
+def test_deleted_records_come_back_as_the_manual_says(rig, tmp_path):
+    """Kea's leases are restored from a time when both had ended."""
+    dhcp = DhcpSite(rig, sync_edits_from="pdns-1")
+    kea, source = dhcp.kea, rig.servers[0]
+    for client, number in ("pc", 100), ("edited", 101):
+        kea.join(client, number)
+        kea.expire(number)
+    backup = kea.lease_file.read_bytes()
+    kea.join("pc", 100)
+    kea.join("edited", 102)
+    dhcp.daemon.wait()
+    source.edit("delete edited A", f"add edited 60 A {kea.address(101)}")
+    dhcp.daemon.wait()
+    with kea.stopped():
+        kea.lease_file.write_bytes(backup)
+    log = "\n".join(syslog_of(dhcp.repair, tmp_path))
+    for label in "pc", "edited":
+        assert_address(dhcp, label)
+
+    record, = re.findall(r"deleting (edited\S+ \d+ IN A \S+);", log)
+    source.edit("delete edited A", "delete edited DHCID",
+                "add " + record.replace(" IN ", " "))
+    dhcp.daemon.wait()
+    kea.join("pc", 100)
+    dhcp.repair()
+    assert_address(dhcp, "edited", kea.address(101))
+    assert_address(dhcp, "pc", kea.address(100))
+    dhcp.daemon.ctl("status")
+    kea.expire(100)  # the name has not become static
+    assert_address(dhcp, "pc")
 
 
 def test_names_in_mixed_case(dhcp):
@@ -763,16 +797,27 @@ def test_pool_of_a_second_server(dhcp):
     assert listed(dhcp.assert_no_repair("--force")) == {"taken roamer 100"}
 
 
-def join_pair(kea, role, peers, delay_ms):
-    """After delay_ms without its partner, a server enters partner-down."""
+# A Kea pair
+
+
+def join_pair(kea, role, ports, delay_ms, unacked_max=0):
+    """ports has those of the primary and the standby. After delay_ms without
+    its partner, a server enters partner-down. A standby also waits until more
+    than unacked_max clients have got no response, unless that is 0."""
+    peers = [{"name": name, "role": name, "url": f"http://{HOST}:{port}"}
+             for name, port in zip(("primary", "standby"), ports)]
     threads = {"enable-multi-threading": True}
     kea.conf["multi-threading"] = threads
     kea.conf["hooks-libraries"].append(hook("ha", **{"high-availability": [{
         "this-server-name": role, "mode": "hot-standby", "peers": peers,
         "heartbeat-delay": 1000, "max-response-delay": delay_ms,
-        "max-unacked-clients": 0,
+        "max-unacked-clients": unacked_max,
         "multi-threading": threads | {"http-dedicated-listener": True}}]}))
     kea.start()
+
+
+def wait_ha(kea, state):
+    eventually(lambda: kea.call("ha-heartbeat")["state"], state)
 
 
 @pytest.mark.parametrize("state, delay_ms, status", [
@@ -791,11 +836,120 @@ def test_standby_with_an_old_lease_file(dhcp, state, delay_ms, status):
     primary.join("returned", 100)
     primary.join("current", 101)
     primary.stop()
-    peers = [{"name": role, "role": role, "url": f"http://{HOST}:{free_port()}"}
-             for role in ("primary", "standby")]
-    join_pair(standby, "standby", peers, delay_ms)
+    ports = free_port(), free_port()
+    join_pair(standby, "standby", ports, delay_ms)
     if state == "hot-standby":
-        join_pair(primary, "primary", peers, delay_ms)
-    eventually(lambda: standby.call("ha-heartbeat")["state"], state)
+        join_pair(primary, "primary", ports, delay_ms)
+    wait_ha(standby, state)
     output = dhcp.assert_no_repair("--force", status=status)
     assert state in output if status else not listed(output)
+
+
+def test_standby_that_is_cut_off_deletes_nothing(dhcp):
+    """The link is cut by moving the primary to other ports."""
+    def restart_primary(primary_ports):
+        primary.stop()
+        primary.conf["hooks-libraries"] = [hook("lease_cmds")]
+        join_pair(primary, "primary", primary_ports, HA_DELAY_MS, UNACKED_MAX)
+    primary, standby = dhcp.keas.pop(), dhcp.add_kea(Kea4)
+    ports = free_port(), free_port()
+    primary.join("returned", 100)
+    primary.join("renamed", 101)
+    primary.expire(100)
+    standby.stop()
+    restart_primary(ports)
+    join_pair(standby, "standby", ports, HA_DELAY_MS, UNACKED_MAX)
+    wait_ha(standby, "hot-standby")
+
+    restart_primary((free_port(), free_port()))
+    wait_ha(primary, "partner-down")
+    primary.join("returned", 100)
+    primary.join("renamed", 101, b"new")
+    assert "cannot reach its HA partner" in dhcp.assert_no_repair(status=None)
+    dhcp.run(status=2)
+    wait_ha(standby, "hot-standby")
+
+    # The standby never returns (doc/LEASES.md 5).
+    standby.stop()
+    dhcp.keas = [primary]
+    with dhcp.outage():
+        primary.join("lost", 102)
+    dhcp.assert_no_repair(status=2)
+    with primary.stopped():
+        primary.conf["hooks-libraries"] = [hook("lease_cmds")]
+    assert listed(dhcp.repair()) == {"missing lost 102"}
+    dhcp.assert_like_control()
+
+
+# The other actions of doc/LEASES.md 5
+
+
+def test_released_lease_is_forgotten_in_a_restart(dhcp):
+    kea = dhcp.kea
+    kea.join("left", 100)
+    before = kea.lease("get", 100)
+    with dhcp.outage():
+        kea.exchange(kea.message(kea.RELEASE, "left", packed(kea.address(100)),
+                                 b"left"), has_response=False)
+        wait_for(lambda: kea.lease("get", 100) != before, "not released")
+        next_second()
+        kea.call("leases-reclaim", {"remove": False})
+        dhcp.settle(kea)
+    with kea.stopped():
+        pass
+    assert listed(dhcp.assert_no_repair()) == {"unleased left 100"}
+    dhcp.edit("delete left")
+    dhcp.edit("delete 100", zone=REVERSE4)
+    assert not listed(dhcp.run())
+
+
+@pytest.mark.parametrize("origin", ["generated", "dhcpd"])
+def test_outdated_records_in_a_pool_are_deleted_by_hand(rig, origin):
+    """dhcpd has used its style "interim", and gave each host another address.
+    There are enough hosts for their deletion to cause a conflict."""
+    dhcp, numbers = DhcpSite(rig, sync_edits_from="pdns-1"), range(100, 112)
+    daemon, source = dhcp.daemon, rig.servers[0]
+    old = {REVERSE4: [f"{n} 60 PTR pool-{n}.{FORWARD}" for n in numbers]}
+    if origin == "dhcpd":
+        hosts = list(zip(numbers, reversed(numbers)))
+        old = {REVERSE4: [f"{at} 60 PTR pc{n}.{FORWARD}" for n, at in hosts],
+               FORWARD: [f"pc{n} 60 {data}" for n, at in hosts for data in (
+                   f"A {dhcp.kea.address(at)}", f"TXT 31{n:032x}")]}
+    for zone, records in old.items():
+        source.edit(*(f"add {record}" for record in records), zone=zone)
+    daemon.wait()
+    # Kea itself would replace a generated PTR record.
+    with dhcp.outage() if origin == "generated" else contextlib.nullcontext():
+        for number in numbers:
+            dhcp.kea.join(f"pc{number}", number)
+    assert listed(dhcp.assert_no_repair()) == {f"taken pc{n} {n}"
+                                               for n in numbers}
+    for zone, records in old.items():
+        source.edit(*(f"delete {record.split()[0]}" for record in records),
+                    zone=zone)
+        assert "conflict" in daemon.ctl("wait", status=1)
+        daemon.command("sync", zone, "--from", source.name, "--yes")
+    dhcp.repair()
+    dhcp.assert_like_control()
+
+
+def test_name_is_taken_back_from_an_unused_lease(rig):
+    """The Wi-Fi gets the name while the laptop is away from its dock."""
+    dhcp = DhcpSite(rig, sync_edits_from="pdns-1")
+    kea = dhcp.kea
+    kea.join("wired", 100, b"laptop")
+    kea.join("wifi", 160, b"laptop")
+    kea.expire(100)
+    dhcp.repair()
+    assert not addresses(rig.control, "laptop")
+    kea.join("wired", 100, b"laptop")
+    assert listed(dhcp.assert_no_repair()) == {"taken laptop 100"}
+    assert_address(dhcp, "laptop", kea.address(160))
+
+    kea.release("wired", 100)  # Kea 3 would renew the lease from its cache
+    kea.join("wired", 100, b"laptop")
+    rig.servers[0].edit("delete laptop")
+    dhcp.daemon.wait()
+    dhcp.repair()
+    assert_address(dhcp, "laptop", kea.address(100))
+    dhcp.assert_no_repair()

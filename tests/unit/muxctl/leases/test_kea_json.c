@@ -308,6 +308,33 @@ test_only_a_synchronised_server_is_trusted(void **state)
 	    success("{'high-availability': [{}]}")));
 }
 
+static void
+test_server_without_contact_is_not_trusted(void **state)
+{
+	static const struct {
+		const char *last_state, *is_interrupted;
+		bool is_trusted;
+	} rows[] = {
+	    {"hot-standby", "false", true},
+	    {"hot-standby", "true", false},
+	    {"unavailable", "false", false},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEMS(rows); i++) {
+		struct kea_response response =
+		    success("{'high-availability': [{'ha-servers': {"
+			    "'local': {'state': 'hot-standby'},"
+			    "'remote': {'last-state': '%s',"
+			    "'communication-interrupted': %s}}}]}",
+			rows[i].last_state, rows[i].is_interrupted);
+
+		check_row_int(rows[i].last_state,
+		    kea_json_check_status(&ipv4, response), rows[i].is_trusted);
+	}
+}
+
 int
 main(void)
 {
@@ -320,6 +347,7 @@ main(void)
 	    cmocka_unit_test(test_bad_name_affects_only_its_lease),
 	    cmocka_unit_test(test_dhcid_matches_the_examples_of_rfc_4701),
 	    cmocka_unit_test(test_only_a_synchronised_server_is_trusted),
+	    cmocka_unit_test(test_server_without_contact_is_not_trusted),
 	};
 
 	kea_json_init(abort);
