@@ -43,28 +43,36 @@ publish_unmarked(const struct publish *publish, target_set targets,
 	return true;
 }
 
-/* Adds why a copy that is older than the floor is behind. */
-static void
+/* Adds why a copy that is older than the floor is behind. Returns the level at
+ * which to log that. */
+static enum log_level
 describe_outdated(const struct publish *publish, size_t t, struct sbuf *reason)
 {
 	const struct plan *plan = publish->plan;
-	size_t unread =
-	    targets_first(targets_without(plan->enabled, plan->read));
+	target_set unread = targets_without(plan->enabled, plan->read);
+	bool is_marked = marker_exists(&plan->known);
+	/* Before the first marker, a failed target can block all updates. */
+	target_set awaited =
+	    unread & (is_marked ? publish->usable : publish->abandoned);
 
 	if (!plan_is_outdated(plan, t))
 		sbuf_add(reason,
 		    "older than a disabled name server; enable that server");
 	else if (plan->is_comparable)
 		sbuf_add(reason, "being refilled");
-	else if (!marker_exists(&plan->known) && unread != TARGET_NONE)
+	else if (!targets_is_empty(awaited))
+		sbuf_addf(reason, "waiting to be compared with %s",
+		    publish->conf->targets[targets_first(awaited)].name);
+	else if (!is_marked && !targets_is_empty(unread))
 		sbuf_addf(reason,
 		    "a zone without bookkeeping records needs all name "
 		    "servers; to continue with fewer, run \"ddns-muxctl "
 		    "disable %s\"",
-		    publish->conf->targets[unread].name);
+		    publish->conf->targets[targets_first(unread)].name);
 	else
 		sbuf_add(reason, "updates fail until the other name servers "
 				 "are up; start them");
+	return targets_is_empty(awaited) ? LEVEL_WARNING : LEVEL_NOTICE;
 }
 
 /*
@@ -306,7 +314,7 @@ publish_behind(const struct publish *publish, size_t target)
 		struct sbuf reason;
 
 		sbuf_init(&reason, buf, sizeof(buf));
-		describe_outdated(publish, target, &reason);
+		(void)describe_outdated(publish, target, &reason);
 		strlcpy(status->reason, buf, sizeof(status->reason));
 	}
 	status->state = SYNC_BEHIND;
@@ -356,6 +364,7 @@ publish_state(const struct publish *publish, size_t target,
 	/* An old copy needs a reason even if "disable" has made it writable. */
 	bool is_below_floor = !marker_covers(&publish->diff->markers[target],
 	    publish->plan->known.purged);
+	enum log_level level = LEVEL_WARNING;
 	const char *prefix = "";
 	bool is_repeated = false;
 	struct sbuf reason;
@@ -366,7 +375,7 @@ publish_state(const struct publish *publish, size_t target,
 		prefix = "conflict: ";
 		describe_conflict(publish, target, &reason);
 	} else if (plan_is_outdated(publish->plan, target) || is_below_floor) {
-		describe_outdated(publish, target, &reason);
+		level = describe_outdated(publish, target, &reason);
 	} else if (state == SYNC_CONFLICT && status->state == SYNC_CONFLICT) {
 		/* Keep the whole text while the other side is down. */
 		is_repeated = true;
@@ -387,7 +396,7 @@ publish_state(const struct publish *publish, size_t target,
 	/* It is normal for a source to have no right during its repair. */
 	if (!is_repeated && state != SYNC_BEHIND)
 		describe_edit_right(publish->plan, target, &reason);
-	set_reason(publish, target, LEVEL_WARNING, prefix, reason.text);
+	set_reason(publish, target, level, prefix, reason.text);
 
 	if (state == SYNC_IN_SYNC) {
 		/*

@@ -15,6 +15,7 @@ struct publish {
 	const struct diff *diff;
 	struct sync_status *status; /* by target */
 	uint64_t start_us; /* of the pass */
+	target_set usable, abandoned; /* as in its session, when it ends */
 };
 
 /*

@@ -12,6 +12,7 @@ from harness.real import CHILD, FORWARD, REVERSE4
 from harness.real.bookkeeping import SERIAL_POLL_S
 from harness.real.kea import claim
 from harness.real.kinds import KINDS
+from harness.real.rig import Daemon
 from harness.real.sync_cases import wait_repaired
 from harness.real.zones import serial
 from harness.wait import eventually
@@ -108,6 +109,25 @@ def test_slow_zone_is_compared_when_the_requests_end(rig):
     daemon.run_pass()
     assert daemon.status(second)["state"] == "conflict"
     daemon.wait_log("its transfer is slow")
+
+
+@pytest.mark.parametrize("event", ["fill", "first start"])
+def test_slow_server_is_not_described_as_down(rig, event):
+    slow, other = rig.add("pdns"), rig.add("bind")
+    backup = other.backup()
+    daemon = Daemon(rig, sync_zones=ZONES)
+    if event == "fill":
+        rig.stack.enter_context(daemon).wait()
+    with daemon.without_transfers(slow):
+        if event == "fill":
+            other.restore(backup)
+        else:
+            rig.stack.enter_context(daemon)
+        daemon.request_pass()
+        daemon.wait_reason(other, f"waiting to be compared with {slow.name}")
+        daemon.update(*claim("laptop", "one"))
+    rig.converge(daemon)
+    assert not daemon.log.find("start them|ddns-muxctl disable")
 
 
 def test_wait_does_not_take_an_abandoned_transfer_for_a_conflict(rig):

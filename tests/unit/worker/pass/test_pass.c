@@ -630,6 +630,61 @@ test_abandoned_transfer_is_no_warning(void **state)
 	assert_int_equal(count_logged("its transfer is slow"), 0);
 }
 
+static void
+test_slow_target_is_not_described_as_down(void **state)
+{
+	static const bool is_first_start[] = {false, true};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(is_first_start) / sizeof(is_first_start[0]);
+	     i++) {
+		set_up(2, TARGET_NONE);
+		if (is_first_start[i]) {
+			memset(&x.cache, 0, sizeof(x.cache));
+			start_worker();
+		}
+		log_set_level(LEVEL_WARNING);
+		x.copies[A].marker = unmarked;
+		x.copies[B].is_stalled = true;
+		request_pass();
+		assert_string_equal(x.status[A].reason,
+		    "waiting to be compared with B");
+		assert_int_equal(count_logged("waiting"), 0);
+	}
+}
+
+static void
+test_only_a_target_that_is_down_has_to_be_started(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].marker = unmarked;
+	x.copies[B].has_second_marker = true;
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "waiting to be compared"));
+	stop_b();
+	request_pass();
+	assert_non_null(strstr(x.status[A].reason, "start them"));
+}
+
+static void
+test_copies_with_two_markers_take_no_updates(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	x.copies[A].has_second_marker = x.copies[B].has_second_marker = true;
+	request_pass();
+	assert_int_equal(sync_status_writable(x.status, &x.conf, &sync_zone,
+			     BOTH, BOTH),
+	    TARGETS_EMPTY);
+	x.copies[B].has_second_marker = false;
+	request_pass();
+	assert_int_equal(sync_status_writable(x.status, &x.conf, &sync_zone,
+			     BOTH, BOTH),
+	    targets_only(B));
+}
+
 /* Edits and conflicts */
 
 static void
@@ -1202,6 +1257,9 @@ main(void)
 		test_target_replaced_during_a_pass_is_not_restored),
 	    cmocka_unit_test(test_abandoned_transfer_keeps_in_sync),
 	    cmocka_unit_test(test_abandoned_transfer_is_no_warning),
+	    cmocka_unit_test(test_slow_target_is_not_described_as_down),
+	    cmocka_unit_test(test_only_a_target_that_is_down_has_to_be_started),
+	    cmocka_unit_test(test_copies_with_two_markers_take_no_updates),
 	    cmocka_unit_test(test_abandoned_transfer_renews_no_conflict),
 	    cmocka_unit_test(test_restarted_source_gets_its_edit_back),
 	    cmocka_unit_test(
