@@ -70,6 +70,7 @@ e2e	faketime	faketime
 e2e	openssl	openssl
 e2e	isc-dhcp-server?	dhcpd
 e2e	keepalived	keepalived
+e2e	unbound	unbound
 e2e	ddclient	ddclient
 e2e	yadifa?	yadifad
 

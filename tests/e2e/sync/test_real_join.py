@@ -54,7 +54,7 @@ def test_300000_leases_with_stamps_fill_an_empty_server(rig):
     assert sum(": audit id=" in line for line in daemon.log.lines) == 2 * count
 
 
-# A second server, while leases arrive (doc/MAINTENANCE.md 1.2)
+# A second server, while leases arrive (doc/MAINTENANCE.md 1.4)
 
 
 def start_alone(rig, kind, **settings):
@@ -227,7 +227,7 @@ def test_edit_of_a_recent_lease_is_a_conflict_after_a_restore(rig):
 
 
 def test_page_from_before_a_join_counts_as_a_backup(rig):
-    """Follows the advice of doc/MAINTENANCE.md 1.2 at the second attempt."""
+    """At the second attempt, the page is reloaded, as doc/FAQ.md advises."""
     daemon, first = start_alone(rig, "api-pdns")
     plotter = {(f"plotter.{FORWARD}", "A"): (3600, {"192.0.2.8"})}
     page = first.read()

@@ -5,15 +5,17 @@ import functools
 import re
 
 from harness.guides import guide, lived_in
-from harness.guides.guide_site import (GUIDE_ZONES, MUX_CONF, one_more_target,
-                                       steps_to_add)
+from harness.guides.guide_site import GUIDE_ZONES, MUX_CONF
 from harness.guides.lived_in import NEW, NS1, NS2, NS3, SECRETS, records_at
+from harness.guides.server_steps import ServerSteps, one_more_target
 from harness.guides.site_check import verdicts
 from harness.wait import eventually
 
 KSK_FLAGS = 257  # RFC 4034 2.1.1
 BIND_CONF, KNOT_CONF = "/etc/bind/named.conf.local", "/etc/knot/knot.conf"
-NS2_KEY, NS2_ENTRY, NS2_EXPORT, NS2_RELOAD = steps_to_add("ns2")
+_STEPS = ServerSteps("ns2")
+NS2_KEY, NS2_ENTRY, NS2_RELOAD = _STEPS.key, _STEPS.entry, _STEPS.reload
+NS2_EXPORT = guide.renamed(guide.section("ADOPTING 3.1")[0], ns1="ns2")
 
 
 def merged(old, part):
@@ -124,11 +126,6 @@ class Signing:
     def stop_rollovers(self):
         """Only Knot has automatic rollovers by default."""
 
-    def reinstall_ns2(self):
-        self.site.discard("ns2")
-        self.site.host("ns1").run("ip neighbour flush all")
-        lived_in.START[self.program](self.site.host("ns2", self.program), NEW)
-
     def check(self, addresses=(NS1, NS2, NS3)):
         """A new lease, an older name and a denial validate on each server."""
         name = f"signed-{self.site.number}.example.org."
@@ -152,7 +149,6 @@ class PowerDnsSigning(Signing):
     list_keys = "sqlite3 /var/lib/powerdns/*3 'SELECT id FROM cryptokeys'"
     sign, copy, turn_on = [PDNS_SIGN], [PDNS_COPY], [PDNS_TURN_ON]
     allow = [NS2_EXPORT]
-    turn_on_and_allow = turn_on + allow
 
     def promote(self):
         self.do(*guide.section("ADOPTING 5.1"), *self.turn_on)
@@ -171,13 +167,12 @@ class BindSigning(Signing):
     sign, copy = [BIND_POLICY, BIND_RELOAD], [BIND_COPY]
     turn_on = [guide.renamed(block, ns1="ns2") for block in sign]
     allow = steps_for_ns2(first_server)
-    turn_on_and_allow = [turn_on[0], *allow]
 
     def promote(self):
         """ns2 must have a journal, on which inline signing would fail."""
         self.site.host("ns2").run("test -s /var/lib/bind/example.org.zone.jnl "
                                   f"&& cp {BIND_CONF} before")
-        self.do(*guide.section("ADOPTING 5.2"), *self.turn_on_and_allow)
+        self.do(*guide.section("ADOPTING 5.2"), self.turn_on[0], *self.allow)
 
     def demote(self):
         self.site.host("ns2").run(f"cp before {BIND_CONF} && rndc reconfig")
@@ -206,7 +201,6 @@ class KnotSigning(Signing):
     sign, copy = [KNOT_POLICY, KNOT_RELOAD], [KNOT_COPY]
     turn_on = [guide.renamed(block, ns1="ns2", off="on") for block in sign]
     allow = steps_for_ns2(first_server)
-    turn_on_and_allow = [*turn_on, *allow]
 
     def stop_rollovers(self):
         self.site.edit(KNOT_CONF, lambda old: old.replace(

@@ -89,6 +89,7 @@ SERVICES = {
         before="install -d -o prometheus /run/prometheus", user="prometheus"),
     "prometheus-node-exporter": Service(
         "prometheus-node-exporter", "Listening on", "prometheus"),
+    "unbound": Service("unbound -d -p", "start of service"),
 }
 AS_USER = ("setpriv --reuid={0} --regid={0} --init-groups "
            "--inh-caps=+net_bind_service,+net_raw "
@@ -138,6 +139,7 @@ class Host(Namespace):
         self.network, self.name, self.address = network, name, address
         self.label, self.directory = name, "/root"
         self.running = {}
+        self.started = set()  # the services that have ever run
         self.arguments = {}  # for each service, more command-line arguments
 
     def __enter__(self):
@@ -212,6 +214,7 @@ class Host(Namespace):
             env=ENVIRONMENT)
         process.log = Log(process.stdout)
         self.running[name] = process
+        self.started.add(name)
 
         def is_ready():
             assert not process.log.is_at_end, process.log.tail()

@@ -10,9 +10,9 @@ import pytest
 
 from harness.guides import guide
 from harness.guides.guide_site import (ADDRESSES, D2, DHCP4, DHCP4_CONF,
-                                       MUX_CONF, add_server, install_powerdns,
-                                       new_host, packaged_dhcp, quick_start,
-                                       write_zone_files)
+                                       MUX_CONF, new_host, packaged_dhcp,
+                                       quick_start)
+from harness.guides.server_steps import add_server, install_powerdns
 from harness.guides.site_check import answers, lease_answers
 from harness.guides.stock_host import INSTRUCTION_CLOCK, StockSite
 from harness.host import needs
@@ -76,12 +76,6 @@ def follow_readme(site):
     site.follow("README 6")
 
 
-def add_other_servers(site):
-    for name, section in ("bind", "SERVERS 2.1"), ("knot", "SERVERS 3.1"):
-        write_zone_files(site.host(name))
-        add_server(site, name, guide.section(section))
-
-
 def reload_daemons(site):
     """Runs the other commands that test Kea's files. ddns-mux gets a host name,
     which it must look up with systemd-resolved."""
@@ -118,7 +112,8 @@ def test_guides_work_through_a_reboot(stock):
     for name in POWERDNS:
         install_powerdns(stock, name)
     follow_readme(stock)
-    add_other_servers(stock)
+    add_server(stock, "bind", "bind")
+    add_server(stock, "knot", "knot", "bind", "bind")
     reload_daemons(stock)
     check_new_lease(stock, "reloaded", ALL_SERVERS)
     reboot_all(stock)

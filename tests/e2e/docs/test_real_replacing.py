@@ -1,0 +1,267 @@
+# SPDX-License-Identifier: ISC
+"""Adds, replaces and restores name servers from dumps (doc/MAINTENANCE.md 1.3),
+while a real Unbound resolves the static names."""
+import contextlib
+import itertools
+import re
+import threading
+
+import pytest
+
+from harness.guides import guide
+from harness.guides.adopting_steps import (BIND_CONF, BindSigning,
+                                           InlineBindSigning, KnotSigning,
+                                           PowerDnsSigning, merged)
+from harness.guides.guide_site import (ADDRESSES, GUIDE_ZONES, MUX_CONF,
+                                       compare, follows, set_up, with_settings)
+from harness.guides.hosts import LIMIT
+from harness.guides.server_steps import (ServerSteps, add_server,
+                                         install_powerdns)
+from harness.guides.site_check import (VALID, VALID_DENIAL, answer, answers,
+                                       verdicts)
+from harness.wait import eventually, wait_for
+
+STATIC = {f"static-{number}.example.org. A": [f"198.51.100.{number}"]
+          for number in range(20)} | {
+    "_ldap._tcp.example.org. SRV": ["0 0 389 static-0.example.org."],
+    "240.2.0.192.in-addr.arpa. PTR": ["static-0.example.org."]}
+QUERY_INTERVAL_S = 0.01
+# Unbound caches neither records nor the failure of a server, so that any query
+# can reach the new one. With TCP, it notices a closed port at once.
+UNBOUND_CONF = """server:
+    interface: 127.0.0.1
+    use-syslog: no
+    module-config: iterator
+    cache-max-ttl: 0
+    infra-host-ttl: 0
+    tcp-upstream: yes
+"""
+
+
+class Resolver:
+    """An Unbound on kea, set up as in the FAQ, and a client that keeps asking
+    it for the static names. denied has the queries that got no records."""
+
+    def __init__(self, site, *servers):
+        self.host, self.servers = site.kea, servers
+        self.denied, self.resolved = set(), set()
+        self.stopping = threading.Event()
+        self.thread = threading.Thread(target=self.send_queries)
+
+    def __enter__(self):
+        text = UNBOUND_CONF + re.search("`(local-zone: .*)`",
+                                        guide.path("FAQ").read_text())[1]
+        for zone in GUIDE_ZONES:
+            text += f"\nstub-zone:\nname: {zone}\n" + "".join(
+                f"stub-addr: {ADDRESSES[name]}\n" for name in self.servers)
+        self.host.write("/etc/unbound/unbound.conf", text)
+        self.host.start("unbound")
+        with self.host.as_origin():
+            self.thread.start()
+        return self
+
+    def __exit__(self, *unused):
+        self.stopping.set()
+        self.thread.join()
+        self.host.stop("unbound")
+
+    def send_queries(self):
+        for query in itertools.cycle(STATIC):
+            if self.stopping.wait(QUERY_INTERVAL_S):
+                return
+            data = answer("127.0.0.1", query)
+            if data == STATIC[query]:
+                self.resolved.add(query)
+            elif data == []:
+                self.denied.add(query)
+
+    def check(self):
+        """Each name is resolved once more, and none has ever been denied."""
+        self.resolved.clear()
+        wait_for(lambda: self.denied or len(self.resolved) == len(STATIC),
+                 "a name is not resolved", LIMIT)
+        assert not self.denied
+
+
+def add_static_names(site, source):
+    for zone in GUIDE_ZONES:
+        site.update_directly(site.host(source), "\n".join([f"zone {zone}", *(
+            f"add {query.replace(' ', ' 3600 ')} {data}"
+            for query, (data,) in STATIC.items() if zone in query)]))
+    compare(site)
+
+
+def reinstall(site, name, program):
+    """Puts a new host at a server's address."""
+    site.discard(name)
+    return site.host(name, "pdns-3" if program == "pdns" else program)
+
+
+class Replacement:
+    """Applies the recipe to ns2, with dumps from ns1."""
+
+    def __init__(self, signing, is_signed):
+        self.site, self.signing = signing.site, signing
+        self.program, self.is_signed = signing.program, is_signed
+        self.steps = ServerSteps("ns2", self.program)
+        self.expected, self.resolver, self.lease = dict(STATIC), None, None
+
+    def do(self, *blocks):
+        """Checks the resolver after each command."""
+        for block in blocks:
+            for part in [block._replace(commands=[command])
+                         for command in block.commands] or [block]:
+                self.site.do(part, merged)
+                self.resolver.check()
+
+    def change_leases(self):
+        """Ends the previous lease, and adds another."""
+        if self.lease:
+            assert self.site.lease("remove", **self.lease) == "REMOVE_SUCCEEDED"
+            self.expected[self.lease["name"] + " A"] = []
+        self.lease = {"name": f"pc-{self.site.number}.example.org.",
+                      "address": "192.0.2.90"}
+        assert self.site.lease(**self.lease) == "ADD_SUCCEEDED"
+        self.expected[self.lease["name"] + " A"] = [self.lease["address"]]
+
+    def sign(self):
+        if self.program == "pdns":
+            self.site.host("ns2").write("/etc/powerdns/pdns.d/dnssec.conf",
+                                        "gsqlite3-dnssec=yes\n")
+        self.do(*self.signing.copy, *self.signing.turn_on)
+
+    @contextlib.contextmanager
+    def watching(self):
+        """Runs the resolver, and ends with step 5."""
+        with Resolver(self.site, "ns1", "ns2") as self.resolver:
+            yield
+            if self.is_signed:
+                assert verdicts(self.site, ADDRESSES["ns2"], *(
+                    f"{label}.example.org" for label in ("static-0", "absent")
+                )) == [VALID, VALID_DENIAL]
+            self.do(self.steps.reload)
+        for host in map(self.site.host, ("ns1", "ns2")):
+            assert answers(host, self.expected) == self.expected
+
+    def replace(self, *first_blocks):
+        load = self.steps.load
+        reinstall(self.site, "ns2", self.program)
+        with self.watching():
+            self.do(*first_blocks, *self.steps.set_up)
+            if self.is_signed and self.program != "pdns":
+                self.sign()
+            self.do(*self.steps.dump("ns1", self.program))
+            self.change_leases()
+            for command in load.commands:
+                self.do(load._replace(commands=[command]))
+                if self.is_signed and "load-zone" in command.script:
+                    self.sign()
+
+    def restore(self):
+        """Loads the last dumps again, which lack an edit of ns2."""
+        self.site.update_directly(self.site.host("ns2"),
+                                  "add late.example.org 60 TXT edit")
+        self.expected["late.example.org. TXT"] = ['"edit"']
+        self.change_leases()
+        compare(self.site)
+        with self.watching():
+            self.do(self.steps.load)
+
+
+@pytest.mark.parametrize("is_signed", [False, True], ids=["unsigned", "signed"])
+@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning, KnotSigning])
+@follows("MAINTENANCE 2.3", servers=("ns2", "ns1"))
+def test_no_name_is_denied(empty_site, kind, is_signed):
+    """ns2 is added, becomes the edit source, and is replaced and restored."""
+    site, signing = empty_site, kind(empty_site)
+    without_ns2 = signing.adopt()
+    add_static_names(site, "ns1")
+    if is_signed:
+        signing.sign_both()
+    else:
+        site.undone.clear()
+    site.kea.write(MUX_CONF, without_ns2)
+    site.do(guide.renamed(*guide.section("MAINTENANCE 1.5"),
+                          **{"pdns-3": "ns2"}))
+    server = Replacement(signing, is_signed)
+    server.change_leases()
+    server.replace(server.steps.key, server.steps.entry)
+    for block in guide.section("MAINTENANCE 1.6"):
+        site.do(guide.renamed(block, **{"pdns-2": "ns2"}), with_settings)
+    server.replace()
+    server.restore()
+
+
+@follows()
+def test_bind_is_restored_without_inline_signing(empty_site):
+    """With inline signing, BIND fails all updates of a signed dump."""
+    site, signing = empty_site, InlineBindSigning(empty_site)
+    signing.adopt()
+    signing.sign_both()
+    compare(site)
+    site.host("ns1").directory = "/root"  # the signing has left it
+    steps = ServerSteps("ns1", "bind")
+    signing.do(*steps.dump("ns2", "bind"))
+    site.edit(BIND_CONF, lambda old: old.replace("signing yes", "signing no"),
+              "ns1")
+    signing.do(steps.load, steps.reload)
+    signing.check()
+
+
+@follows()
+def test_empty_server_denies_names_until_it_is_filled(empty_site):
+    """The control, which shows that the resolver does notice empty zones."""
+    site = set_up(empty_site)
+    add_static_names(site, "pdns-1")
+    server = reinstall(site, "pdns-2", "pdns")
+    with Resolver(site, "pdns-1", "pdns-2") as resolver:
+        resolver.check()
+        install_powerdns(site, "pdns-2")
+        wait_for(lambda: resolver.denied, "no name is denied", LIMIT)
+    site.do(guide.renamed(guide.section("README 2")[0], **{"pdns-1": "pdns-2"}))
+    site.wait_log("target pdns-2: new or empty")
+    eventually(lambda: answers(server, STATIC), STATIC)
+
+
+@follows("MAINTENANCE 1.2", "MAINTENANCE 1.3", "MAINTENANCE 1.5", "SERVERS 1.1",
+         servers=("pdns-1", "pdns-2", "bind", "knot"))
+def test_dump_suits_another_program(empty_site):
+    site = set_up(empty_site)
+    add_static_names(site, "pdns-1")
+    add_server(site, "knot", "knot")
+    site.take(guide.section("MAINTENANCE 1.2")[-1])  # for other hosts than ns1
+    add_server(site, "bind", "bind", "knot", "knot")
+    without_pdns_3 = site.kea.run(f"cat {MUX_CONF}")
+    site.take(ServerSteps("pdns-3").create_zones)  # which the guide forbids
+    site.take(ServerSteps("pdns-3").copy)  # from kea instead
+    add_server(site, "pdns-3", "pdns", "bind", "bind")
+    assert not site.find_log("new or empty")
+    for name in "bind", "knot", "pdns-3":
+        assert answers(site.host(name), STATIC) == STATIC
+    site.kea.write(MUX_CONF, without_pdns_3)
+    site.follow("MAINTENANCE 1.5")
+
+
+@pytest.mark.parametrize("name, working", [("pdns-2", "pdns-1"),
+                                           ("pdns-1", "pdns-2")])
+def test_incomplete_dump_loses_nothing(empty_site, name, working):
+    """The dump has the marker, but lacks a name that has no stamp. On the edit
+    source, that must not count as a deletion."""
+    site, steps = empty_site, ServerSteps(name)
+    for server in map(site.host, (name, working)):
+        server.run("(pdnsutil list-zone example.org && "
+                   "echo old.example.org. 60 TXT kept) >zone && "
+                   "pdnsutil load-zone example.org zone")
+    set_up(site)
+    for block in steps.dump(working):
+        site.do(block)
+    site.edit("/root/example.org.dump",
+              lambda old: re.sub("(?m)^old.*", "", old), name)
+    site.do(steps.load)
+    output = site.kea.shell("ddns-muxctl wait --timeout 50").stdout
+    assert ("conflict" in output) == (name == "pdns-1")
+    if output:
+        site.kea.run(f"ddns-muxctl sync example.org --from {working} --yes")
+    compare(site)
+    expected = {"old.example.org. TXT": ['"kept"']}
+    assert answers(site.host(name), expected) == expected
