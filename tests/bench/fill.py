@@ -1,7 +1,8 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: ISC
-"""Wipes one of two servers with a large zone, and counts the requests of
-kea-dhcp-ddns that fail while sync fills it. Kea has the exported timeout.
+"""Replaces one of two servers that have a large zone, while kea-dhcp-ddns adds
+three hosts per second. The new server either starts empty and is filled by
+sync, or gets a dump as in doc/MAINTENANCE.md 1.3. The times include the dump.
 
     sh tests/bench/run.sh --fill [--names N,N] [--rounds N] [--other FILE]
         [KIND ...]
@@ -9,22 +10,63 @@ kea-dhcp-ddns that fail while sync fills it. Kea has the exported timeout.
 import concurrent.futures
 import contextlib
 import itertools
+import subprocess
 import tempfile
 import time
 
-from harness.real import ZONES
+from harness.real import HOST, ZONES
 from harness.real.keys import random_key
+from harness.real.messages import lookup
+from harness.real.powerdns import PowerDNS
+from harness.wait import wait_for
 from kea import Kea
-from real import parse_args, synced_mux, wait_in_sync
-from zones import loaded
+from real import SYNC_LIMIT_S, parse_args, synced_mux, wait_in_sync
+from zones import host_label, loaded
 
 KEY, MUX_KEY = map(random_key, ("client.", "mux."))
 KEA_TIMEOUT_MS = 4000  # as "ddns-muxctl export kea" writes it
 CLIENT_DEADLINE_MS = 400  # the default
-BATCH, BATCH_S = 5, 0.1  # 50 hosts per second
+HOSTS_PER_S = 3
+SAMPLES = 200  # of the names, which sync copies in the order of their hashes
 
 
-def measure(kind, names, binary):
+def load_dump(working, new):
+    for zone in ZONES:
+        path = new.dir / f"{zone}zone"
+        if isinstance(working, PowerDNS):
+            path.write_text(working.pdnsutil("list-zone", zone))
+            new.pdnsutil("load-zone", zone, path)
+            new.pdnsutil("rectify-zone", zone)
+        else:
+            path.write_bytes(subprocess.check_output([
+                "dig", f"@{HOST}", "-p", str(working.port), "+noall",
+                "+answer", zone, "AXFR"]))
+
+
+def wait_until_served(server):
+    for number in range(0, server.names, max(1, server.names // SAMPLES)):
+        label = host_label(number)
+        wait_for(lambda name=label: lookup(server.port, name, "A").answer,
+                 "a name is not served", SYNC_LIMIT_S)
+
+
+def replace(daemon, working, new, method):
+    """Returns the seconds until the names are served, and until "wait" ends."""
+    def time_of(wait, subject):
+        wait(subject)
+        return time.monotonic() - start_s
+    with new.stopped():
+        new.wipe()
+        new.configure()
+        start_s = time.monotonic()
+        if method == "dump":
+            load_dump(working, new)
+    with concurrent.futures.ThreadPoolExecutor(1) as pool:
+        in_sync = pool.submit(time_of, wait_in_sync, daemon)
+        return time_of(wait_until_served, new), in_sync.result()
+
+
+def measure(kind, names, method, binary):
     with contextlib.ExitStack() as stack:
         directory = stack.enter_context(tempfile.TemporaryDirectory())
         pool = stack.enter_context(concurrent.futures.ThreadPoolExecutor(1))
@@ -32,31 +74,29 @@ def measure(kind, names, binary):
             kind, f"{directory}/{i}", MUX_KEY, names, ZONES))
             for i in range(2)]
         daemon = stack.enter_context(synced_mux(
-            targets, KEY, binary, client_deadline_ms=CLIENT_DEADLINE_MS))
+            targets, KEY, binary, client_deadline_ms=CLIENT_DEADLINE_MS,
+            sync_edits_from="t0"))
         kea = Kea(stack, f"{directory}/d2", KEY, daemon.udp[1],
                   timeout_ms=KEA_TIMEOUT_MS)
-
-        def fill():
-            targets[1].wipe()
-            begin = time.monotonic()
-            wait_in_sync(daemon)
-            return time.monotonic() - begin
-        filled, slowest_s = pool.submit(fill), 0
-        while not filled.done():
-            took_s = kea.add(BATCH, BATCH)
+        replaced, slowest_s = pool.submit(replace, daemon, *targets, method), 0
+        while not replaced.done():
+            took_s = kea.add(1, 1)
             slowest_s = max(slowest_s, took_s)
-            time.sleep(max(0, BATCH_S - took_s))
-        return (f"{filled.result():7.1f}  {kea.hosts:12}  {kea.failed:6}  "
-                f"{1e3 * slowest_s:10.0f}")
+            time.sleep(max(0, 1 / HOSTS_PER_S - took_s))
+        served_s, in_sync_s = replaced.result()
+        return (f"{served_s:8.1f}  {in_sync_s:6.1f}  {kea.hosts:12}  "
+                f"{kea.failed:6}  {1e3 * slowest_s:10.0f}")
 
 
 def main():
     args = parse_args(__doc__, 1, names=[100000])
-    print("       names            seconds  Kea requests  failed  slowest ms")
-    for kind, names, _, (label, binary) in itertools.product(
-            args.kinds, args.names, range(args.rounds), args.programs.items()):
-        print(f"{kind:4}  {names:6}  {label:8}  {measure(kind, names, binary)}",
-              flush=True)
+    print("       names                  served s  wait s  Kea requests  "
+          "failed  slowest ms")
+    for kind, names, _, method, (label, binary) in itertools.product(
+            args.kinds, args.names, range(args.rounds), ("fill", "dump"),
+            args.programs.items()):
+        print(f"{kind:4}  {names:6}  {method}  {label:8}  "
+              f"{measure(kind, names, method, binary)}", flush=True)
 
 
 if __name__ == "__main__":

@@ -11,11 +11,15 @@ from harness.real import FORWARD, HOST
 from harness.real.kinds import BASE_CLASSES
 
 
+def host_label(number):
+    return f"host-{number:07}"
+
+
 def loaded(kind, directory, key, names, zones=(FORWARD,)):
     """Returns a server, not yet started, with that many hosts."""
     server = BASE_CLASSES[kind](directory, [key], zones)
     server.load("".join(
-        f"host-{i:07} A 10.{i >> 16}.{i >> 8 & 255}.{i & 255}\n"
+        f"{host_label(i)} A 10.{i >> 16}.{i >> 8 & 255}.{i & 255}\n"
         for i in range(names)))
     server.names = names
     return server
