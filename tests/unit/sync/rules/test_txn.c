@@ -80,6 +80,24 @@ read_target(size_t target, const struct marker *m, const char *stamp)
 		txn_store_response(&x, NULL, target, buf, 0);
 }
 
+static void
+test_duplicated_marker_counts_as_none(void **state)
+{
+	struct rr marker = metadata_rr(NULL, NULL, &current);
+	struct builder response;
+	struct msg msg;
+
+	(void)state;
+	begin();
+	read_target(0, &current, "");
+	builder_init(&response, buf, OPCODE_QUERY, &marker.owner, TYPE_TXT);
+	wr_patch_u16(&response.w, 2, DNS_FLAG_QR | DNS_FLAG_AA);
+	builder_add(&response, MSG_ANSWER, &marker);
+	builder_add(&response, MSG_ANSWER, &marker);
+	txn_store_response(&x, NULL, 0, buf, builder_end(&response, &msg));
+	assert_false(marker_exists(&x.markers[0]));
+}
+
 /* The previous attempt had version 60. */
 static void
 test_holders_are_identified(void **state)
@@ -742,6 +760,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_duplicated_marker_counts_as_none),
 	    cmocka_unit_test(test_holders_are_identified),
 	    cmocka_unit_test(test_answer_for_another_owner_is_ignored),
 	    cmocka_unit_test(test_only_updated_names_show_a_write),
