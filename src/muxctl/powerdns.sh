@@ -141,7 +141,8 @@ check_notify() {
 check_zone() {
   if ! quietly pdnsutil get-meta "$1"; then
     object "the zone $1 does not exist here. Unless it is only a parent" \
-        'domain, create it with "pdnsutil create-zone".'
+        'domain, load a dump of it (MAINTENANCE.md 1.3). If no server has it' \
+        'yet, create it with "pdnsutil create-zone".'
     # Without a response from the server, its directory is unknown.
     [ -n "$running" ] || object "$if_elsewhere"
   elif [ -n "$key" ]; then
