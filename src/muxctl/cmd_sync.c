@@ -177,11 +177,18 @@ warn_of_source(const struct run *run)
 {
 	const char *name = run->session->conf->targets[run->plan.source].name;
 	const struct marker *own = &run->diff.markers[run->plan.source];
+	target_set damaged = targets_without(run->diff.bad_markers,
+	    targets_only(run->plan.source));
 	struct marker top;
+	bool is_outdated;
 
 	(void)marker_max(run->diff.markers,
 	    targets_without(run->plan.targets, run->plan.wrong_markers), &top);
-	if (run->plan.is_synced && !marker_covers(own, top.purged))
+	/* A bad marker hides its floor, but shows that the zone has had one. */
+	is_outdated =
+	    !marker_covers(own, top.purged) ||
+	    (marker_is_unversioned(own) && !targets_is_empty(damaged));
+	if (run->plan.is_synced && is_outdated)
 		printf("; warning: %s is %s, and what it lacks would be "
 		       "deleted everywhere\n",
 		    name,

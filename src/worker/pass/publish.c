@@ -50,7 +50,9 @@ describe_outdated(const struct publish *publish, size_t t, struct sbuf *reason)
 {
 	const struct plan *plan = publish->plan;
 	target_set unread = targets_without(plan->enabled, plan->read);
-	bool is_marked = marker_exists(&plan->known);
+	/* Count a bad marker, or we would advise disabling the only copy. */
+	bool is_marked = marker_exists(&plan->known) ||
+			 !targets_is_empty(publish->diff->bad_markers);
 	/* Before the first marker, a failed target can block all updates. */
 	target_set awaited =
 	    unread & (is_marked ? publish->usable : publish->abandoned);

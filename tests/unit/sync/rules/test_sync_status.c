@@ -94,6 +94,41 @@ test_target_without_a_stored_marker_is_writable(void **state)
 	assert_int_equal(sync_status_writable(table, &conf, &zone, 2, 3), 2);
 }
 
+static void
+test_target_with_a_bad_marker_counts_as_unread(void **state)
+{
+	static const struct marker current = {1, 30, 20, 0, false},
+				   restored = {1, 10, 5, 0, false}, unmarked;
+	static const struct {
+		const char *name;
+		const struct marker *other; /* NULL: no pass has read it */
+		target_set writable;
+	} rows[] = {
+	    {"current", &current, 2},
+	    {"restored", &restored, 0},
+	    {"empty", &unmarked, 0},
+	    {"not transferred", NULL, 2},
+	};
+	static struct sync_status table[2];
+	struct name zone = sync_zone;
+	struct conf conf;
+	size_t i;
+
+	(void)state;
+	conf_build(&conf, NELEM(table), NULL, 0);
+	conf.sync_zones = (struct zone_set){&zone, 1};
+	for (i = 0; i < NELEM(rows); i++) {
+		memset(table, 0, sizeof(table));
+		sync_status_set_marker(&table[0], NULL, &current);
+		if (rows[i].other != NULL)
+			sync_status_set_marker(&table[1], rows[i].other,
+			    &current);
+		check_row_int(rows[i].name,
+		    sync_status_writable(table, &conf, &zone, 3, 3),
+		    rows[i].writable);
+	}
+}
+
 int
 main(void)
 {
@@ -102,6 +137,7 @@ main(void)
 	    cmocka_unit_test(test_best_targets_of_innermost_zone),
 	    cmocka_unit_test(test_target_with_hints_is_second_best),
 	    cmocka_unit_test(test_target_without_a_stored_marker_is_writable),
+	    cmocka_unit_test(test_target_with_a_bad_marker_counts_as_unread),
 	};
 
 	return cmocka_run_group_tests(tests, NULL, NULL);

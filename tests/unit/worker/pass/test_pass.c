@@ -26,14 +26,14 @@ count_logged(const char *text)
 /* Markers */
 
 static void
-test_malformed_marker_counts_as_none(void **state)
+test_bad_marker_is_published(void **state)
 {
 	(void)state;
 	set_up(2, TARGET_NONE);
 	x.copies[B].has_second_marker = true;
 	request_pass();
 	assert_int_equal(state_of(B), SYNC_FAILED);
-	assert_int_equal(x.status[B].marker.lineage, 0);
+	assert_true(x.status[B].has_bad_marker);
 }
 
 static void
@@ -1099,6 +1099,21 @@ test_missing_right_is_not_described_during_a_repair(void **state)
 	assert_string_equal(x.status[A].reason, "");
 }
 
+/* The other copy may be all that is left of the zone. */
+static void
+test_no_advice_to_disable_a_target_with_a_bad_marker(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	memset(&x.cache, 0, sizeof(x.cache));
+	start_worker();
+	x.copies[A].marker = unmarked;
+	x.copies[B].has_second_marker = true;
+	request_pass();
+	assert_string_equal(x.status[A].reason,
+	    "waiting to be compared with B");
+}
+
 static void
 test_right_to_edit_is_described_only_if_judged(void **state)
 {
@@ -1213,7 +1228,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_malformed_marker_counts_as_none),
+	    cmocka_unit_test(test_bad_marker_is_published),
 	    cmocka_unit_test(test_unrelated_copy_fails),
 	    cmocka_unit_test(test_lost_marker_is_logged_once),
 	    cmocka_unit_test(test_lost_marker_is_logged_when_it_is_certain),
@@ -1297,6 +1312,8 @@ main(void)
 	    cmocka_unit_test(test_missing_right_is_described_once),
 	    cmocka_unit_test(
 		test_missing_right_is_not_described_during_a_repair),
+	    cmocka_unit_test(
+		test_no_advice_to_disable_a_target_with_a_bad_marker),
 	    cmocka_unit_test(test_right_to_edit_is_described_only_if_judged),
 	    cmocka_unit_test(
 		test_copy_older_than_a_disabled_target_has_a_reason),
