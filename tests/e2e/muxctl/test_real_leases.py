@@ -30,6 +30,7 @@ from harness.real.dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6,
 from harness.real.kea import dhcid_text, kea_version
 from harness.real.keys import random_key
 from harness.real.kinds import KINDS
+from harness.real.zones import data
 from harness.wait import TIMEOUT_S, eventually, wait_for
 
 D2_QUEUE = 1024  # requests
@@ -529,20 +530,46 @@ def test_failed_target_must_be_disabled(rig, tmp_path, fault):
     dhcp.assert_like_control()
 
 
+def split_off(dhcp, zone, zones):
+    """Gives one zone to the second server alone, and the rest to the first."""
+    daemon = dhcp.daemon
+    groups = daemon.target_groups()
+    groups[0]["zones"] = [other for other in zones if other != zone]
+    groups[1]["zones"] = [zone]
+    daemon.rewrite(groups, daemon.keys, **daemon.settings)
+    daemon.ctl("reload")
+    dhcp.wait_equal = daemon.wait  # the servers now have different zones
+
+
+def test_repair_keeps_the_proof_for_a_disabled_zone(rig, tmp_path):
+    """Only the DHCID at the reverse name shows that laptop's address record is
+    stale (doc/design/ARCHITECTURE.md 8, rule 8)."""
+    dhcp = DhcpSite(rig, state_dir=str(tmp_path))
+    daemon, (reverse, forward), kea = dhcp.daemon, rig.servers, dhcp.kea
+    split_off(dhcp, FORWARD, ZONES)
+    kea.join("laptop", 100)
+    with dhcp.outage():
+        daemon.ctl("disable", forward.name)
+        kea.expire(100)
+        dhcp.repair()
+        kea.join("phone", 100)
+        kea.join("laptop", 101)
+    daemon.ctl("enable", forward.name)
+    daemon.wait()
+    dhcp.repair()
+    assert data(forward) == data(rig.control)
+    assert data(reverse, REVERSE4) == data(rig.control, REVERSE4)
+
+
 @pytest.mark.parametrize("zone", [CHILD, REVERSE6])
 def test_zone_whose_only_server_is_disabled_is_skipped(rig, tmp_path, zone):
     zones = [*ZONES, CHILD]
     dhcp = DhcpSite(rig, state_dir=str(tmp_path),
                     keys=[KEA_GROUP | {"zones": zones}])
     daemon, (main, branch), six = dhcp.daemon, rig.servers, dhcp.add_kea(Kea6)
-    groups = daemon.target_groups()
-    groups[0]["zones"] = [other for other in zones if other != zone]
-    groups[1]["zones"] = [zone]
-    daemon.rewrite(groups, daemon.keys, **daemon.settings)
-    daemon.ctl("reload")
+    split_off(dhcp, zone, zones)
     with six.stopped():
         six.conf["ddns-qualifying-suffix"] = CHILD
-    dhcp.wait_equal = daemon.wait  # the servers now have different zones
     lose_updates(dhcp)
     six.join("desk", 100)
     six.insert("late", 101, f"late.{CHILD}")
