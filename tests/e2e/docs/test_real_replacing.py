@@ -25,6 +25,7 @@ STATIC = {f"static-{number}.example.org. A": [f"198.51.100.{number}"]
           for number in range(20)} | {
     "_ldap._tcp.example.org. SRV": ["0 0 389 static-0.example.org."],
     "240.2.0.192.in-addr.arpa. PTR": ["static-0.example.org."]}
+DATABASE = "/var/lib/powerdns/pdns.sqlite3"
 QUERY_INTERVAL_S = 0.01
 # Unbound caches neither records nor the failure of a server, so that any query
 # can reach the new one. With TCP, it notices a closed port at once.
@@ -167,12 +168,51 @@ class Replacement:
         with self.watching():
             self.do(self.steps.load)
 
+    def dump_edit_source(self, *receivers):
+        """Dumps ns2, and copies the files to each of these hosts."""
+        compare(self.site)
+        for name in receivers:
+            for block in ServerSteps(name, self.program).dump(
+                    "ns2", self.program):
+                self.site.do(block)
+
+    def load_damaged_dump(self):
+        """ns2 gets its own dump, which lacks three names."""
+        site = self.site
+        self.dump_edit_source("ns2")
+        site.edit("/root/example.org.dump", lambda old: re.sub(
+            r"(?m)^static-[123]\.\S+\s+\d+\s+IN\s+A\s.*", "", old), "ns2")
+        site.do(self.steps.load)
+        assert "conflict" in site.kea.shell(
+            "ddns-muxctl wait --timeout 50").stdout
+        assert answers(site.host("ns1"), STATIC) == STATIC
+        site.kea.run("ddns-muxctl sync example.org --from ns1 --yes")
+
+    def roll_back(self):
+        """Both servers get a dump of ns2, as in MAINTENANCE 2.1. The dump has
+        changed the marker, whose signature must be renewed."""
+        site, servers = self.site, ("ns1", "ns2")
+        self.dump_edit_source(*servers)
+        site.update_directly(site.host("ns2"), "delete late.example.org")
+        compare(site)
+        site.kea.stop("ddns-mux")
+        site.host("ns1").directory = "/root"  # the signing may have left it
+        for name in servers:
+            site.do(ServerSteps(name, self.program).load)
+        site.kea.start("ddns-mux")
+        compare(site)
+        for name in servers:
+            assert answers(site.host(name), self.expected) == self.expected
+            assert not self.is_signed or verdicts(
+                site, ADDRESSES[name], "_ddns-mux.example.org TXT") == [VALID]
+
 
 @pytest.mark.parametrize("is_signed", [False, True], ids=["unsigned", "signed"])
 @pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning, KnotSigning])
 @follows("MAINTENANCE 2.3", servers=("ns2", "ns1"))
 def test_no_name_is_denied(empty_site, kind, is_signed):
-    """ns2 is added, becomes the edit source, and is replaced and restored."""
+    """ns2 is added, becomes the edit source, and is replaced and restored.
+    Then its own dumps are loaded, for which the resolver is not needed."""
     site, signing = empty_site, kind(empty_site)
     without_ns2 = signing.adopt()
     add_static_names(site, "ns1")
@@ -190,6 +230,8 @@ def test_no_name_is_denied(empty_site, kind, is_signed):
         site.do(guide.renamed(block, **{"pdns-2": "ns2"}), with_settings)
     server.replace()
     server.restore()
+    server.load_damaged_dump()
+    server.roll_back()
 
 
 @follows()
@@ -265,3 +307,25 @@ def test_incomplete_dump_loses_nothing(empty_site, name, working):
     compare(site)
     expected = {"old.example.org. TXT": ['"kept"']}
     assert answers(site.host(name), expected) == expected
+
+
+def test_edit_in_a_dump_survives_an_older_backup(empty_site):
+    """The edit never differs between two copies, and so gets no version. The
+    database's backup has the right to edit."""
+    site, steps = set_up(empty_site), ServerSteps("pdns-2")
+    source = site.host("pdns-1")
+    stop, *load = steps.load.commands
+    site.command(stop, steps.load.section)
+    source.run(f"sqlite3 {DATABASE} '.backup /root/backup'")
+    site.update_directly(source, "add late.example.org 60 TXT edit")
+    for block in (*steps.dump("pdns-1"), steps.load._replace(commands=load),
+                  steps.reload):
+        site.do(block)
+    site.kea.stop("ddns-mux")
+    source.stop("pdns")
+    source.run(f"sqlite3 {DATABASE} '.restore /root/backup'")
+    source.start("pdns")
+    site.kea.start("ddns-mux")
+    compare(site)
+    expected = {"late.example.org. TXT": ['"edit"']}
+    assert answers(source, expected) == expected
