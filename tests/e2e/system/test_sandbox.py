@@ -13,7 +13,7 @@ import subprocess
 
 import pytest
 
-from harness import mux, wire
+from harness import ROOT, mux, wire
 from harness.host import namespace, needs
 from harness.host.files import write_secret
 from harness.host.process import is_running, proc_status
@@ -338,3 +338,18 @@ def test_freebsd_worker_has_an_empty_root_if_allowed(targets, user, tmp_path):
     is_allowed = user == ""
     assert namespace.run_unshared(namespace.MOUNTS, run) == (
         is_allowed, [is_allowed] * 2)
+
+
+@pytest.mark.full
+@pytest.mark.native  # it does not depend on the build
+@pytest.mark.parametrize("has_pledge", ["yes", "no"])
+def test_binding_is_lazy_only_with_pledge(tmp_path, has_pledge):
+    """With -z now, OpenBSD lets a worker map executable memory."""
+    (tmp_path / "empty.c").write_text("int main(void) { return 0; }\n")
+    (tmp_path / "link.mk").write_text("empty: empty.c\n\t$(LINK) empty.c\n")
+    dynamic = subprocess.check_output(
+        f"'{ROOT}/configure' -q --disable-dependency-tracking "
+        f"ac_cv_func_pledge={has_pledge} && "
+        "make -s -f Makefile -f link.mk empty && readelf -d empty",
+        shell=True, cwd=tmp_path, text=True)
+    assert ("BIND_NOW" in dynamic) == (has_pledge == "no")
