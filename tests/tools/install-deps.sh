@@ -71,6 +71,7 @@ e2e	openssl	openssl
 e2e	isc-dhcp-server?	dhcpd
 e2e	keepalived	keepalived
 e2e	unbound	unbound
+e2e	dnsmasq-base	dnsmasq
 e2e	ddclient	ddclient
 e2e	yadifa?	yadifad
 

@@ -108,6 +108,9 @@ bool probe_has_failed_write(const struct probe_step steps[PROBE_STEPS]);
 /* Returns whether a probe's update received an authenticated REFUSED
  * response. */
 bool probe_is_refused(const struct probe_result *result);
+/* Returns whether a probe's responses deny that its key exists. Knot also does
+ * so if no rule of the zone's ACL allows the key from the sender's address. */
+bool probe_is_key_unknown(const struct probe_result *result);
 /* Returns a probe's diagnosis for operators, in buf or as a static string. */
 const char *probe_text(const struct probe_result *result,
     char buf[PROBE_TEXT_MAX]);

@@ -26,7 +26,7 @@ def soa(r):
 
 DIAGNOSES = {
     "good": (soa, ok, "OK: updates are accepted"),
-    "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key;",),
+    "key": (unsigned(NOTAUTH, wire.BADKEY),) * 2 + ("unknown key or ",),
     "secret": (unsigned(NOTAUTH, wire.BADSIG),) * 2 + ("wrong secret;",),
     "clock-ahead": (clock_ahead(4000),) * 2 + (
         "clock skew of (4000|3999) s: the server's clock is ahead of ours",),

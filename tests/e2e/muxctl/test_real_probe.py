@@ -18,21 +18,25 @@ from harness.host.files import find_program
 from harness.real import FORWARD, HOST
 from harness.real.bind import InlineBind
 from harness.real.bookkeeping import marker
+from harness.real.kea import claim
 from harness.real.keys import random_key
 from harness.real.kinds import BASE_CLASSES, RIG_CLASSES
 from harness.real.knot import Knot, with_dnsproxy
 from harness.real.link import Link
 from harness.real.messages import lookup
 from harness.real.powerdns import PowerDNS
+from harness.real.resolver import Dnsmasq, Unbound
+from harness.real.server import reconfigure
+from harness.real.status import report
 from harness.real.yadifa import Yadifa
-from harness.real.zones import without_metadata
+from harness.real.zones import without_metadata, zone_file
 from harness.wait import wait_for
 
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
 
 OK = "OK: updates are accepted"
-KEY = "unknown key; "
+KEY = "unknown key or address; "
 SECRET = "wrong secret; "
 ANY_OF_THREE = "our key is rejected; "
 NOT_SERVED = "zone not served"
@@ -356,6 +360,75 @@ def test_probe_names_tcp_if_a_firewall_drops_only_that(rig):
     with daemon.without(server, fault="silent TCP"):
         assert "timeout over TCP" in daemon.ctl("probe", server.name, FORWARD,
                                                 status=1)
+
+
+def test_firewall_is_named_for_as_long_as_it_drops_packets(rig):
+    """After the first timeout, each attempt to connect fails."""
+    daemon, _, server = rig.quick_start("pdns", "pdns")
+    with daemon.without(server, fault="silent"):
+        daemon.update(*claim("laptop", "one"))
+        wait_for(lambda: re.fullmatch("unreachable; .* firewall", str(
+            report(daemon)["targets"][1]["reason"])), "no firewall is named",
+            60)
+
+
+@pytest.mark.parametrize("kind", [Dnsmasq, Unbound])
+def test_port_of_a_resolver_is_suspected(stack, start, tmp_path, kind):
+    advice = "check the port, which may be a resolver's"
+    server = stack.enter_context(
+        PowerDNS(tmp_path / "ns", [random_key("mux.")], [FORWARD]))
+    resolver = stack.enter_context(kind(tmp_path / "resolver", server))
+    synced = {"control_socket": True, "sync_zones": [FORWARD]}
+    daemon = start([server.as_target("ns", port=resolver.port)], [CLIENT_KEY],
+                   **synced)
+    assert advice in daemon.ctl("probe", status=1)
+    assert advice in report(daemon)["targets"][0]["reason"]
+    assert "target=address[:port]" in daemon.ctl("help", "init")
+    daemon.rewrite([server.as_target("ns")], [CLIENT_KEY], **synced)
+    daemon.ctl("probe")
+
+
+def test_full_disk_of_powerdns_is_suspected(rig):
+    rig.add("pdns")
+    rig.add("pdns").allow_full_disk()
+    daemon, _, server = rig.quick_start()
+    server.set_disk_full(True)
+    daemon.update(*claim("laptop", "one"))
+    daemon.wait_reason(server, "disk space")
+    assert "disk space" in daemon.ctl("probe", server.name, FORWARD, status=1)
+    server.set_disk_full(False)
+    rig.converge(daemon)
+
+
+def test_failed_load_zone_is_told_from_a_delegation(rig):
+    """pdnsutil creates the zone before it reads the file."""
+    daemon, server = rig.quick_start("pdns")
+    file = server.dir / "dump"
+    file.write_text(zone_file(FORWARD) + "bad A nonsense\n")
+    with server.stopped():
+        server.pdnsutil("delete-zone", FORWARD)
+        with pytest.raises(AssertionError):
+            server.pdnsutil("load-zone", FORWARD, file)
+        server.zones = server.zones[1:]  # or its start would wait for that one
+    assert "check that the zone is loaded" in daemon.ctl(
+        "probe", server.name, FORWARD, status=1)
+    with server.stopped():
+        file.write_text(zone_file(FORWARD) + "_ddns-mux NS ns.example.net.\n")
+        server.pdnsutil("load-zone", FORWARD, file)
+    assert "do not delegate" in daemon.ctl("probe", server.name, FORWARD,
+                                           status=1)
+
+
+def test_address_that_the_acl_of_knot_lacks_is_named(rig):
+    daemon, server = rig.quick_start("knot")
+
+    def allow(address):
+        action = "action: [update, transfer]"
+        reconfigure(server, action, f"{action}\n    address: {address}")
+    allow("192.0.2.99")
+    allow(re.search(r"from our address in the zone's acl \(our address is "
+                    r"(\S+)\)", daemon.ctl("probe", status=1))[1])
+    daemon.ctl("probe")
 
 
 @pytest.mark.parametrize("names", [("pdns-1", "pdns-2"), ("pdns-2", "pdns-1")])
