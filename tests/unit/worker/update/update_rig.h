@@ -11,6 +11,7 @@
 #include "worker/update/updater.h"
 
 #define TARGETS 3
+#define ZONES 2 /* sync_zone, and then one for the tests of several zones */
 #define BOTH 3 /* the first two targets, which serve most tests */
 #define JOBS_MAX 32
 #define TIMEOUT_US 5000000
@@ -21,9 +22,9 @@ static const struct marker marker = {7, 30, 20, 0, false};
 static struct conf conf;
 static struct addr_table *addrs;
 static struct floor_cache *cache;
-static struct sync_status status[TARGETS];
+static struct sync_status status[ZONES * TARGETS];
 static struct sync *zones;
-static struct sync_zone *zone;
+static struct sync_zone *zone, *other_zone;
 static struct handoff *handoff;
 static struct target_job jobs[JOBS_MAX];
 static size_t job_targets[JOBS_MAX], njobs, ncancelled, nreleased;
@@ -93,17 +94,18 @@ set_up(void **state)
 	static struct target played[TARGETS] = {{0}, {1}, {2}};
 	static struct target *targets[] = {played, played + 1, played + 2};
 	static uint8_t secret[BUILD_SECRET_LEN];
-	static struct name synced;
+	static struct name synced[ZONES];
 	static struct stamp_cache stamps;
 	size_t t;
 
 	(void)state;
-	synced = sync_zone;
+	synced[0] = sync_zone;
+	synced[1] = name_of("other-zone.test");
 	conf_build(&conf, TARGETS, &key, 1);
 	key.require_confirmation = CONFIRM_ANY;
 	conf.max_inflight_updates = 8;
 	conf.client_deadline_ms = TIMEOUT_US / 1000;
-	conf.sync_zones = (struct zone_set){.names = &synced, .count = 1};
+	conf.sync_zones = (struct zone_set){.names = synced, .count = ZONES};
 	for (t = 0; t < conf.ntargets; t++) {
 		build_tsig(&conf.targets[t].tsig, "key", "hmac-sha256", 0);
 		conf.targets[t].tsig.secret = secret;
@@ -113,17 +115,19 @@ set_up(void **state)
 	memset(&stamps, 0, sizeof(stamps));
 	memset(status, 0, sizeof(status));
 	addrs = addr_table_new(&conf);
-	cache = calloc(1, sizeof(*cache));
+	cache = calloc(ZONES, sizeof(*cache));
 	assert_true(addrs != NULL && cache != NULL);
 	zones = sync_new(&conf, addrs, 0, status, cache);
 	assert_non_null(zones);
 	zone = sync_find(zones, &sync_zone);
+	other_zone = sync_find(zones, &synced[1]);
+	assert_true(zone != NULL && other_zone != NULL);
 	handoff =
 	    handoff_new(&(struct handoff_setup){&conf, targets, zones, ""});
 	updater = updater_new(&(struct updater_setup){&conf, targets, zones,
 	    handoff, &stamps, reserve, ignore, count_release, NULL});
 	assert_true(handoff != NULL && updater != NULL);
-	for (t = 0; t < conf.ntargets; t++) {
+	for (t = 0; t < NELEM(status); t++) {
 		status[t].state = SYNC_IN_SYNC;
 		status[t].serial = SERIAL;
 		status[t].has_serial = true;
