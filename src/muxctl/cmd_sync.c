@@ -171,24 +171,34 @@ write_plan(struct run *run)
 	}
 }
 
+/* Returns whether the other markers show that the source is new or restored. */
+static bool
+is_source_outdated(const struct run *run)
+{
+	const struct marker *markers = run->diff.markers;
+	const struct marker *own = &markers[run->plan.source];
+	target_set damaged = targets_without(run->diff.bad_markers,
+	    targets_only(run->plan.source));
+	struct marker top;
+
+	/* Even a malformed marker shows that the zone has had a floor. */
+	if (marker_is_unversioned(own) && !targets_is_empty(damaged))
+		return true;
+	(void)marker_max(markers,
+	    targets_without(run->plan.targets, run->plan.wrong_markers), &top);
+	return !marker_covers(own, top.purged) ||
+	       !marker_covers(own,
+		   marker_find_floor(markers, damaged, own->lineage));
+}
+
 /* Warns if the source is not a current copy of a synced zone. */
 static void
 warn_of_source(const struct run *run)
 {
 	const char *name = run->session->conf->targets[run->plan.source].name;
 	const struct marker *own = &run->diff.markers[run->plan.source];
-	target_set damaged = targets_without(run->diff.bad_markers,
-	    targets_only(run->plan.source));
-	struct marker top;
-	bool is_outdated;
 
-	(void)marker_max(run->diff.markers,
-	    targets_without(run->plan.targets, run->plan.wrong_markers), &top);
-	/* A bad marker hides its floor, but shows that the zone has had one. */
-	is_outdated =
-	    !marker_covers(own, top.purged) ||
-	    (marker_is_unversioned(own) && !targets_is_empty(damaged));
-	if (run->plan.is_synced && is_outdated)
+	if (run->plan.is_synced && is_source_outdated(run))
 		printf("; warning: %s is %s, and what it lacks would be "
 		       "deleted everywhere\n",
 		    name,

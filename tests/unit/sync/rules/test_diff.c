@@ -138,6 +138,23 @@ test_changed_and_duplicate_markers(void **state)
 }
 
 static void
+test_higher_floor_of_two_markers_is_kept(void **state)
+{
+	const struct marker markers[] = {
+	    {7, 30, 20, 0, false}, {7, 10, 5, 0, false}};
+	struct diff d = {.zone = &sync_zone};
+	size_t t;
+
+	(void)state;
+	for (t = 0; t < NELEM(markers); t++) {
+		transfer_rr(&d, t, metadata_rr(NULL, NULL, &markers[t]));
+		transfer_rr(&d, t, metadata_rr(NULL, NULL, &markers[1 - t]));
+		assert_true(marker_equal(&d.markers[t], &markers[0]));
+	}
+	diff_free(&d);
+}
+
+static void
 test_expired_stamps_are_listed(void **state)
 {
 	struct diff d = {.zone = &sync_zone, .expiry = 20};
@@ -379,6 +396,7 @@ main(void)
 	    cmocka_unit_test(test_two_updates_in_flight_are_not_persistent),
 	    cmocka_unit_test(test_apex_ns_and_metadata_are_special),
 	    cmocka_unit_test(test_changed_and_duplicate_markers),
+	    cmocka_unit_test(test_higher_floor_of_two_markers_is_kept),
 	    cmocka_unit_test(test_expired_stamps_are_listed),
 	    cmocka_unit_test(test_two_stamps_are_invalid),
 	    cmocka_unit_test(test_changes_are_per_rrset),

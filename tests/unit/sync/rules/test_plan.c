@@ -70,6 +70,33 @@ test_classification(void **state)
 	}
 }
 
+/* The last target has the duplicated marker. */
+static void
+test_floor_of_a_duplicated_marker(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct marker markers[COPIES], known;
+		uint64_t floor; /* that is known afterwards */
+	} rows[] = {
+	    {"restored", {RESTORED, RESTORED, CURRENT}, .floor = FLOOR},
+	    {"a lower floor", {CURRENT, CURRENT, RESTORED}, CURRENT, FLOOR},
+	    {"another lineage", {RESTORED, RESTORED, FOREIGN}, .floor = 0},
+	    {"no lineage", {UNMARKED, UNMARKED, CURRENT}, .floor = 0},
+	    {"two lineages", {RESTORED, FOREIGN, CURRENT}, .floor = 0},
+	    {"not the known lineage", {FOREIGN, FOREIGN, FOREIGN}, RESTORED, 5},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct plan p = {.known = row->known};
+
+		plan_heed_damaged(&p, row->markers, 3, 4);
+		check_row_int(row->name, p.known.purged, row->floor);
+	}
+}
+
 static void
 test_markers(void **state)
 {
@@ -498,6 +525,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_classification),
+	    cmocka_unit_test(test_floor_of_a_duplicated_marker),
 	    cmocka_unit_test(test_markers),
 	    cmocka_unit_test(test_pins),
 	    cmocka_unit_test(test_records_get_a_version_when_their_pin_ends),

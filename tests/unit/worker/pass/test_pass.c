@@ -1099,6 +1099,32 @@ test_missing_right_is_not_described_during_a_repair(void **state)
 	assert_string_equal(x.status[A].reason, "");
 }
 
+static void
+test_backup_beside_a_duplicated_marker_is_outdated(void **state)
+{
+	(void)state;
+	set_up(2, TARGET_NONE);
+	memset(&x.cache, 0, sizeof(x.cache));
+	start_worker();
+	x.copies[A].marker.synced = x.copies[A].marker.purged = 2;
+	x.copies[B].has_second_marker = true;
+	request_pass();
+	assert_int_equal(state_of(A), SYNC_BEHIND);
+}
+
+static void
+test_failed_transfer_raises_no_floor(void **state)
+{
+	struct copy *forged = &x.copies[B];
+
+	(void)state;
+	set_up(2, TARGET_NONE);
+	forged->marker.purged = ++forged->marker.synced;
+	forged->has_second_marker = forged->is_forged = true;
+	request_pass();
+	assert_int_equal(state_of(A), SYNC_IN_SYNC);
+}
+
 /* The other copy may be all that is left of the zone. */
 static void
 test_no_advice_to_disable_a_target_with_a_bad_marker(void **state)
@@ -1314,6 +1340,9 @@ main(void)
 		test_missing_right_is_not_described_during_a_repair),
 	    cmocka_unit_test(
 		test_no_advice_to_disable_a_target_with_a_bad_marker),
+	    cmocka_unit_test(
+		test_backup_beside_a_duplicated_marker_is_outdated),
+	    cmocka_unit_test(test_failed_transfer_raises_no_floor),
 	    cmocka_unit_test(test_right_to_edit_is_described_only_if_judged),
 	    cmocka_unit_test(
 		test_copy_older_than_a_disabled_target_has_a_reason),
