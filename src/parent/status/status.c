@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "parent/status/status.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "lib/base/age.h"
@@ -331,6 +332,34 @@ print_line(FILE *out, const char *label, const char *text)
 }
 
 static void
+print_unwrapped(FILE *out, const char *text)
+{
+	fprintf(out, ": %s\n", text);
+}
+
+/* Prints the state and its first reason in one line of any length, because
+ * Nagios puts only the first line into its notifications. */
+static void
+print_summary(FILE *out, const struct status *status,
+    const struct supervisor *supervisor)
+{
+	char *reasons = NULL;
+	size_t len;
+	FILE *buffer = open_memstream(&reasons, &len);
+
+	fprintf(out, "ddns-mux is %s", daemon_states[status->state]);
+	if (buffer != NULL) {
+		status_describe_reasons(buffer, status, supervisor, false,
+		    print_unwrapped);
+		if (fclose(buffer) == 0 && reasons != NULL)
+			fprintf(out, "%.*s", (int)strcspn(reasons, "\n"),
+			    reasons);
+	}
+	fputc('\n', out);
+	free(reasons);
+}
+
+static void
 print_reason(FILE *out, const char *text)
 {
 	print_line(out, "reason", text);
@@ -459,8 +488,10 @@ status_print(FILE *out, const struct supervisor *supervisor,
 		print_json(out, &status, supervisor);
 		return status.state;
 	}
-	fprintf(out, "%-*s%s, up for %s\n", LABEL_COLUMNS, "ddns-mux",
+	print_summary(out, &status, supervisor);
+	fprintf(out, "%-*s%s, up for %s\n", LABEL_COLUMNS, "version",
 	    PACKAGE_VERSION, age_text(status.uptime_s, age));
+	/* The script for keepalived in doc/HA.md 2.2 matches this line. */
 	print_line(out, "state", daemon_states[status.state]);
 	status_describe_reasons(out, &status, supervisor, is_full,
 	    print_reason);

@@ -20,7 +20,7 @@ def test_update_missed_outside_sync_zones_is_shown(rig):
     shown = output(daemon, "status", status=1)
     assert f"{second.name}: missed 2 updates, last in {REVERSE4}" in shown
     assert f"{first.name}: missed" not in shown
-    advice = re.search('run "ddns-muxctl (.*)" for each zone outside '
+    advice = re.search('run "ddns-muxctl (.*?)" for each zone outside '
                        "sync_zones, then reload", shown)[1]
     for zone in FORWARD, REVERSE4:
         command = advice.replace("ZONE", zone).replace("CORRECT_SERVER",

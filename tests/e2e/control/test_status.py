@@ -25,7 +25,7 @@ def test_status_reports_a_healthy_daemon(controlled):
         return json.loads(daemon.ctl("status", "--json"))["accepted"] == 1
     wait_for(is_counted, "the update is not counted")
     text = daemon.ctl()
-    assert "state      OK" in text
+    assert text.startswith("ddns-mux is OK\n") and "\nstate      OK\n" in text
     assert "workers    2 of 2, 0 restarts" in text
     assert re.search(r"(?m)^one \(127\S+\) +up for \d+ seconds?$", text)
     found = json.loads(daemon.ctl("--json", "status"))
@@ -73,14 +73,15 @@ def test_json_overrides_the_verbose_option(controlled):
 
 
 def test_status_fits_80_columns(start):
-    """With the longest names, an IPv6 address, and many zones."""
+    """With the longest names, an IPv6 address, and many zones. The first line,
+    which Nagios mails, is not wrapped."""
     long_zone = ".".join(["z" * 59] * 3) + "."
     names = [long_zone, *(f"z{n}.test." for n in range(20))]
     target = dict(fake.closed("t").config(), name="t" * 63, address="[::1]:1")
     daemon = start([target], control_socket=True, sync_zones=names)
     short, full = daemon.ctl(status=2), daemon.ctl("-v", status=2)
     for text in short, full, daemon.ctl("wait", "--timeout", "0", status=1):
-        assert max(map(len, text.splitlines())) <= 80, text
+        assert max(map(len, text.splitlines()[1:])) <= 80, text
     assert re.search(r"\n  21 zones +unverified +0  never\n", short)
     assert all(name in "".join(full.split()) for name in names)
     assert "t" * 63 + " ([::1]:1)" in full

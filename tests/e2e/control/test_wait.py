@@ -24,7 +24,7 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
     text = daemon.ctl("-v", status=1)
     assert zone["reason"] in " ".join(text.replace("\\\n", "").split())
-    assert max(map(len, text.splitlines())) <= 80
+    assert max(map(len, text.splitlines()[1:])) <= 80
     assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
         in daemon.ctl("stats", "--prometheus")
     assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")

@@ -47,6 +47,9 @@ def check_status(daemon, state, zones_by_key=None):
                ) == {row["key"] for row in found["blocked"]}
     assert (f"{state}\nreason " in forms["text"]) == (state != "OK")
     text = " ".join(forms["text"].split())
+    summary, _, reason = forms["text"].splitlines()[0].partition(": ")
+    assert summary == f"ddns-mux is {state}"
+    assert bool(reason) == (state != "OK")
     assert "ddns-muxctl status" not in text
     if state != "OK":
         daemon.ctl("status", status=EXIT_STATUS[state])

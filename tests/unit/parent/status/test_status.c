@@ -199,7 +199,7 @@ check_text(enum status_format format, const char *name)
 	totals_free(sum);
 	free(availability);
 	expected_read(out, text);
-	mask(text, "ddns-mux   ", ","); /* the version */
+	mask(text, "version    ", ",");
 	expected_check("parent/status", name, text);
 	assert_int_equal(status_exit_code(state), 0);
 }
