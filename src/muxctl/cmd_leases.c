@@ -50,18 +50,17 @@ show_progress(const char *task, size_t done, size_t total)
 		fprintf(stderr, "\r%s: %zu of %zu", task, done, total);
 }
 
-static bool
-fail(const char *subject, const char *reason)
+static void
+print_error(const char *subject, const char *reason)
 {
 	end_progress();
 	(void)ctl_client_fail(subject, reason);
-	return false;
 }
 
 static _Noreturn void
 exit_out_of_memory(void)
 {
-	(void)fail("leases", "Kea's response needs too much memory");
+	print_error("leases", "Kea's response needs too much memory");
 	exit(LEASES_FAILED);
 }
 
@@ -83,22 +82,24 @@ add_server(struct survey *survey, const char *path)
 
 /* Fails, and says how to give Kea a socket at the usual path. */
 static bool
-fail_without_socket(const char *subject, const char *cause)
+fail_without_socket(struct survey *survey, const char *subject,
+    const char *cause)
 {
 	const char *path =
 	    may_exist("/run") ? usual_sockets[0][0] : usual_sockets[0][1];
 	char text[KEA_ERROR_SIZE];
 
 	snprintf(text, sizeof(text),
-	    "%s; start Kea, or give the path of its UNIX socket.\n"
-	    "If it has none, add this line to \"Dhcp4\", and send SIGHUP to "
+	    "%s; start Kea, and check its \"control-socket\"\n"
+	    "If that has another path, give it as an argument.\n"
+	    "If Kea has none, add this line to \"Dhcp4\", and send SIGHUP to "
 	    "Kea:\n"
 	    "    \"control-socket\": " SOCKET_FORMAT ",\n"
 	    "If the file has the list \"control-sockets\", put this first in "
 	    "it instead:\n"
 	    "    " SOCKET_FORMAT ",",
 	    cause, path, path);
-	return fail(subject, text);
+	return survey_fail(survey, subject, text);
 }
 
 static bool
@@ -109,10 +110,10 @@ find_servers(struct survey *survey, const struct cmd_leases_options *options)
 	survey->servers = calloc(options->nsockets + NUSUAL_SOCKETS,
 	    sizeof(*survey->servers));
 	if (survey->servers == NULL)
-		return fail("leases", "out of memory");
+		return survey_fail(survey, "leases", "out of memory");
 	for (i = 0; i < options->nsockets; i++) {
 		if (!may_exist(options->sockets[i]))
-			return fail_without_socket(options->sockets[i],
+			return fail_without_socket(survey, options->sockets[i],
 			    "no such file");
 		add_server(survey, options->sockets[i]);
 	}
@@ -123,17 +124,19 @@ find_servers(struct survey *survey, const struct cmd_leases_options *options)
 			add_server(survey, usual_sockets[i][1]);
 	}
 	return survey->nservers > 0 ||
-	       fail_without_socket("leases",
+	       fail_without_socket(survey, "leases",
 		   "no control socket at the usual paths");
 }
 
 /* Fails while the daemon is stopped, since Kea's queue would only fill up. */
 static bool
-check_daemon(const struct conf *conf)
+check_daemon(struct survey *survey)
 {
+	const struct conf *conf = survey->judge.conf;
+
 	if (conf->control_socket[0] != '\0' &&
 	    ctl_client_is_stopped(conf->control_socket))
-		return fail("nothing changed",
+		return survey_fail(survey, "nothing changed",
 		    "ddns-mux is not running; start it");
 	return true;
 }
@@ -141,7 +144,7 @@ check_daemon(const struct conf *conf)
 /* Drops privileges. Each command to Kea needs a new connection, so the process
  * must remain a user who can open the sockets. */
 static bool
-become_socket_owner(const struct survey *survey)
+become_socket_owner(struct survey *survey)
 {
 	const struct passwd *owner;
 	char name[USER_NAME_SIZE];
@@ -156,24 +159,26 @@ become_socket_owner(const struct survey *survey)
 
 		/* Follow no link, by which Kea's user could select root. */
 		if (lstat(path, &st) == -1)
-			return fail(path, strerror(errno));
+			return survey_fail(survey, path, strerror(errno));
 		if (!S_ISSOCK(st.st_mode))
-			return fail(path,
+			return survey_fail(survey, path,
 			    "not a socket; give the \"socket-name\" from Kea's "
 			    "configuration");
 		if (i > 0 && st.st_uid != uid)
-			return fail(path, "the sockets have different owners; "
-					  "run the command once for each");
+			return survey_fail(survey, path,
+			    "the sockets have different owners; "
+			    "run the command once for each");
 		uid = st.st_uid;
 	}
 	if (uid == 0)
 		return true;
 	owner = getpwuid(uid);
 	if (owner == NULL)
-		return fail(survey->servers[0].path,
+		return survey_fail(survey, survey->servers[0].path,
 		    "its owner has no account on this host; create one");
 	(void)strlcpy(name, owner->pw_name, sizeof(name));
-	return privs_drop(name) || fail("leases", "cannot drop privileges");
+	return privs_drop(name) ||
+	       survey_fail(survey, "leases", "cannot drop privileges");
 }
 
 /* Does what needs privileges, and then drops them. */
@@ -186,7 +191,7 @@ prepare(struct survey *survey, const struct cmd_leases_options *options)
 	survey->judge.enabled =
 	    targets_without(TARGETS_ALL, disabled_load(conf, &is_stale));
 	return find_servers(survey, options) &&
-	       (!options->is_repair || check_daemon(conf)) &&
+	       (!options->is_repair || check_daemon(survey)) &&
 	       become_socket_owner(survey);
 }
 
@@ -225,25 +230,27 @@ is_parent_domain(struct session *session, const struct name *name,
 
 /* Selects the configured zones in which Kea's key may register leases. */
 static bool
-find_zones(struct session *session, struct judge *judge)
+find_zones(struct survey *survey)
 {
+	struct judge *judge = &survey->judge;
 	struct zone_set *zones = &judge->zones;
 	const struct name *zone = NULL;
 	struct name *grown;
 
 	while ((zone = cmd_compare_next_zone(judge->conf, zone)) != NULL) {
 		if (kea_key_best_fit(judge->conf, zone) == KEY_UNFIT ||
-		    is_parent_domain(session, zone, judge->enabled))
+		    is_parent_domain(survey->session, zone, judge->enabled))
 			continue;
 		grown = array_grow(zones->names, zones->count, sizeof(*grown));
 		if (grown == NULL)
-			return fail("leases", "out of memory");
+			return survey_fail(survey, "leases", "out of memory");
 		zones->names = grown;
 		zones->names[zones->count++] = *zone;
 	}
 	return zones->count > 0 ||
-	       fail("leases", "no zones to compare; list each zone in the "
-			      "\"zones\" of Kea's key");
+	       survey_fail(survey, "leases",
+		   "no zones to compare; list each zone in the "
+		   "\"zones\" of Kea's key");
 }
 
 /* Returns false after an error. Otherwise the survey has what remains. */
@@ -290,8 +297,7 @@ compare(struct survey *survey, const struct cmd_leases_options *options)
 {
 	const struct judge *judge = &survey->judge;
 
-	if (!find_zones(survey->session, &survey->judge) ||
-	    !survey_run_twice(survey))
+	if (!find_zones(survey) || !survey_run_twice(survey))
 		return LEASES_FAILED;
 	if (options->is_json)
 		listing_print_json(judge);
@@ -300,7 +306,7 @@ compare(struct survey *survey, const struct cmd_leases_options *options)
 	if (options->is_repair && !repair(survey, options->is_confirmed))
 		return LEASES_FAILED;
 	if (fflush(stdout) != 0 || ferror(stdout)) {
-		(void)fail("standard output", strerror(errno));
+		(void)survey_fail(survey, "standard output", strerror(errno));
 		return LEASES_FAILED;
 	}
 	if (listing_count(judge, VERDICT_STALE) > 0 ||
@@ -315,7 +321,7 @@ enum cmd_leases_status
 cmd_leases_run(const struct conf *conf,
     const struct cmd_leases_options *options)
 {
-	struct survey survey = {.fail = fail,
+	struct survey survey = {.print_error = print_error,
 	    .show_progress = show_progress,
 	    .judge = {.conf = conf, .is_forced = options->is_forced}};
 	enum cmd_leases_status status = LEASES_FAILED;
@@ -329,7 +335,7 @@ cmd_leases_run(const struct conf *conf,
 		if (survey.session != NULL)
 			status = compare(&survey, options);
 		else
-			(void)fail("leases",
+			(void)survey_fail(&survey, "leases",
 			    "out of memory, or libcrypto failed");
 	}
 	session_free(survey.session);

@@ -6,6 +6,7 @@
 #define NIBBLE_BITS 4
 #define IPV6_NAME_LEN 74 /* 32 labels of one digit, and ip6.arpa */
 #define DECIMAL 10
+#define IPV6_HOST_LABELS 16 /* of a reverse name, below its /64 */
 
 struct name
 reverse_name(const struct addr *address)
@@ -78,4 +79,16 @@ reverse_is_zone(const struct name *zone)
 	static const struct name v6 = {10, "\003ip6\004arpa"};
 
 	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
+}
+
+struct name
+reverse_network(const struct addr *address)
+{
+	size_t nlabels =
+	    address->sa.sa_family == AF_INET6 ? IPV6_HOST_LABELS : 1;
+	struct name name = reverse_name(address);
+
+	while (nlabels-- > 0)
+		name_remove_label(&name);
+	return name;
 }

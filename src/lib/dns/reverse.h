@@ -9,6 +9,8 @@
 /* Returns the owner of an address's PTR record, in lower case (RFC 1035 3.5,
  * RFC 3596 2.5). */
 struct name reverse_name(const struct addr *address);
+/* Returns the reverse name of the /24 or the /64 that contains an address. */
+struct name reverse_network(const struct addr *address);
 /* Finds the address of which name is the reverse_name(); name is in lower case.
  * Returns false, with *address undefined, if there is none. */
 bool reverse_parse(const struct name *name, struct addr *address);

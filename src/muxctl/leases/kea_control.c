@@ -68,7 +68,8 @@ exchange(struct kea_server *server, const char *command,
 		return kea_json_fail(server, "%s; %s", strerror(errno),
 		    errno == EACCES ? "run this command as root, with a path "
 				      "that the socket's owner can access"
-				    : "check that Kea is running");
+				    : "check that Kea is running, and has this "
+				      "\"control-socket\"");
 	if (sock_send(fd, command, len) == (ssize_t)len)
 		ok = receive(server, fd, response);
 	else
@@ -122,8 +123,9 @@ describe_missing_hook(struct kea_server *server)
 	(void)glob("/usr/local/lib/kea/hooks/" HOOK_FILE, GLOB_APPEND, NULL,
 	    &found);
 	snprintf(server->error, sizeof(server->error),
-	    "the hook lease_cmds is not loaded; add this line to \"Dhcp%d\", "
-	    "and send SIGHUP to Kea:\n"
+	    "the hook lease_cmds is not loaded; check Kea's "
+	    "\"hooks-libraries\"\n"
+	    "Add this line to \"Dhcp%d\", and send SIGHUP to Kea:\n"
 	    "    \"hooks-libraries\": [ { \"library\": \"%s\" } ],\n"
 	    "If the file already has that list, add only the library to it.",
 	    ip_version(server),

@@ -138,7 +138,7 @@ send_update(const struct conf *conf, struct update *update)
 static bool
 delete_record(struct removal *removal, const struct finding *finding)
 {
-	const struct survey *survey = removal->survey;
+	struct survey *survey = removal->survey;
 	const struct zone_set *zones = &survey->judge.zones;
 	struct name owner = finding_record(finding).owner;
 	const struct name *zone = zone_set_find(zones, &owner);
@@ -152,7 +152,7 @@ delete_record(struct removal *removal, const struct finding *finding)
 		return false;
 	error = select_key(survey->judge.conf, zone, &owner, &removal->update);
 	if (error != NULL)
-		return survey->fail(name_text(&owner, name), error);
+		return survey_fail(survey, name_text(&owner, name), error);
 	write_update(&removal->update, zone, finding);
 	repair_log_record(&survey->judge.snapshot, finding, "deleting",
 	    finding_reason_text(finding->reason));
@@ -164,7 +164,7 @@ delete_record(struct removal *removal, const struct finding *finding)
 		    *is_silent ? "no valid response"
 			       : rcode_text(response.rcode));
 	if (*is_silent)
-		return survey->fail(name_text(zone, name),
+		return survey_fail(survey, name_text(zone, name),
 		    "no valid response to a deletion; see \"ddns-muxctl "
 		    "status\"");
 	/* A prerequisite fails if the name has changed, or on the targets that
@@ -175,7 +175,7 @@ delete_record(struct removal *removal, const struct finding *finding)
 	snprintf(text, sizeof(text),
 	    "deletion failed (%s); see \"ddns-muxctl status\"",
 	    rcode_text(response.rcode));
-	return survey->fail(name_text(&owner, name), text);
+	return survey_fail(survey, name_text(&owner, name), text);
 }
 
 /* Deletes a record, and then its DHCID. Returns false if Kea fails. */
@@ -205,7 +205,7 @@ delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 
 		if (!kea_control_read_lease(server, &survey->judge.config,
 			&finding->address, &removal->leases))
-			return survey->fail(server->path, server->error);
+			return survey_fail(survey, server->path, server->error);
 	}
 	if (judge_record(&survey->judge, finding, removal->leases) !=
 	    finding->reason)
@@ -228,7 +228,7 @@ removal_run(struct survey *survey)
 	bool ok = true;
 
 	if (removal == NULL)
-		return survey->fail("leases", "out of memory");
+		return survey_fail(survey, "leases", "out of memory");
 	removal->survey = survey;
 	for (i = 0; ok && i < judge->found.count; i++) {
 		const struct finding *finding = &judge->found.findings[i];

@@ -170,13 +170,13 @@ send_entry(struct resend *resend, struct entry *entry)
 	resend->rivals.count = 0;
 	if (!kea_control_read_by_name(server, &survey->judge.config,
 		&lease->name, &resend->rivals))
-		return survey->fail(server->path, server->error);
+		return survey_fail(survey, server->path, server->error);
 	if (has_new_rival(resend, lease))
 		return true;
 	repair_log_lease(&survey->judge.snapshot,
 	    finding_of_lease(&survey->judge.found, lease));
 	if (!kea_control_resend(server, &entry->address))
-		return survey->fail(server->path, server->error);
+		return survey_fail(survey, server->path, server->error);
 	entry->is_in_flight = true;
 	entry->number = ++resend->nsent;
 	resend->nin_flight++;
@@ -232,7 +232,7 @@ send_all(struct resend *resend)
 		if (resend->nin_flight == 0)
 			return true;
 		if (mono_us() - resend->progress_us >= STALL_TIMEOUT_US) {
-			(void)survey->fail("leases",
+			(void)survey_fail(survey, "leases",
 			    "some updates have not arrived; see the log of "
 			    "kea-dhcp-ddns");
 			return true;
@@ -255,7 +255,7 @@ resend_run(struct survey *survey)
 		return true;
 	resend.entries = calloc(survey->judge.nleases, sizeof(*resend.entries));
 	if (resend.entries == NULL)
-		return survey->fail("leases", "out of memory");
+		return survey_fail(survey, "leases", "out of memory");
 	list_missing(&resend);
 	ok = send_all(&resend);
 	free(resend.rivals.leases);

@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * Reads the zones from the targets and the leases from Kea, and compares them.
- * Threads: one. Errors: false, after one call of survey->fail.
+ * Threads: one. Errors: false, after one call of survey_fail().
  */
 #ifndef MUXCTL_LEASES_SURVEY_H
 #define MUXCTL_LEASES_SURVEY_H
@@ -15,14 +15,20 @@ struct survey {
 	struct session *session;
 	struct kea_server *servers;
 	size_t nservers;
-	/* Prints an error, and returns false. */
-	bool (*fail)(const char *subject, const char *reason);
+	/* The first line of the last error, or "". */
+	char error[KEA_ERROR_SIZE];
+	/* Prints an error, which may have several lines. */
+	void (*print_error)(const char *subject, const char *reason);
 	/* Shows that done of total steps of a task are complete. */
 	void (*show_progress)(const char *task, size_t done, size_t total);
 	/* The caller sets conf, zones, enabled and is_forced. */
 	struct judge judge;
 };
 
+/* Prints an error, stores it, and returns false. subject is what has failed, or
+ * "leases". The first line of reason must name the cause and an action. */
+bool survey_fail(struct survey *survey, const char *subject,
+    const char *reason);
 /* Surveys once, and replaces the leases and the results in survey->judge. Fails
  * if any enabled target or any DHCP server does. */
 bool survey_run(struct survey *survey);
