@@ -279,6 +279,7 @@ describe_absent(const struct host *host, const struct conf *conf,
     struct sbuf *text)
 {
 	const struct lookup_records *subject = lookup_verdict_subject(host);
+	bool has_changed = subject->changed_s != 0;
 	char address[ADDR_TEXT_MAX];
 
 	if (targets_is_empty(subject->authoritative)) {
@@ -309,8 +310,11 @@ describe_absent(const struct host *host, const struct conf *conf,
 	else if (find_undone(host) == NULL)
 		sbuf_addf(text,
 		    ", and ddns-mux knows of no failed update of it%s; run "
-		    "\"ddns-muxctl leases\", and see Kea's log",
-		    subject->changed_s != 0 ? " since its last change" : "");
+		    "\"ddns-muxctl leases\", and see Kea's log%s",
+		    has_changed ? " since its last change" : "",
+		    has_changed ? ". If Kea has added it, a Lua policy in "
+				  "PowerDNS may have dropped the records"
+				: "");
 	return HOST_UNKNOWN;
 }
 
