@@ -174,6 +174,17 @@ groups:
             DNSSEC validation of zone {{ $labels.zone }} can fail on target
             {{ $labels.target }}; see "ddns-muxctl status"
 
+      # Needs leases_overdue_s, which already allows for one run that fails.
+      - alert: DdnsMuxRepairOverdue
+        expr: ddns_mux_leases_overdue == 1
+        labels:
+          severity: warning
+        annotations:
+          summary: >-
+            the repair from Kea's leases on {{ $labels.instance }} fails or does
+            not run, so hosts may lack their names; see "ddns-muxctl status"
+
+      # This one also works without that setting, but only under systemd.
       # The unit is "activating" during a run, and "inactive" only after one
       # that has succeeded. No run succeeds while an enabled target is down.
       - alert: DdnsMuxRepairFailing

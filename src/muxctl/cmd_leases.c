@@ -14,6 +14,7 @@
 #include "muxctl/ctl_client.h"
 #include "muxctl/ctl_resolve.h"
 #include "muxctl/leases/array.h"
+#include "muxctl/leases/diagnosis.h"
 #include "muxctl/leases/kea_key.h"
 #include "muxctl/leases/listing.h"
 #include "muxctl/leases/removal.h"
@@ -30,6 +31,13 @@ static const char *const usual_sockets[][2] = {
 };
 
 #define NUSUAL_SOCKETS (sizeof(usual_sockets) / sizeof(usual_sockets[0]))
+
+/* What a repair tells the daemon. */
+struct report {
+	int fd; /* from ctl_client_begin_repair(), or -1 */
+	struct diagnosis_input diagnosis;
+	bool is_declined; /* the changes were not confirmed */
+};
 
 /* The terminal shows a line of progress that has no newline yet. */
 static bool has_open_line;
@@ -255,19 +263,21 @@ find_zones(struct survey *survey)
 
 /* Returns false after an error. Otherwise the survey has what remains. */
 static bool
-repair(struct survey *survey, bool is_confirmed)
+repair(struct survey *survey, bool is_confirmed, struct report *report)
 {
 	struct judge *judge = &survey->judge;
 	size_t nobsolete = listing_count(judge, VERDICT_STALE);
 	size_t nmissing = listing_count(judge, VERDICT_MISSING);
 
+	report->diagnosis.nfaults = nobsolete + nmissing;
 	if (judge->is_forced)
 		nobsolete += listing_count(judge, VERDICT_UNLEASED);
 	if (nobsolete == 0 && nmissing == 0)
 		return true;
 	printf("To delete: %zu %s; to send again: %zu missing\n", nobsolete,
 	    judge->is_forced ? "stale or unleased" : "stale", nmissing);
-	if (!ctl_client_confirm(is_confirmed))
+	report->is_declined = !ctl_client_confirm(is_confirmed);
+	if (report->is_declined)
 		return true;
 	log_to_syslog();
 	if (!removal_run(survey))
@@ -275,6 +285,9 @@ repair(struct survey *survey, bool is_confirmed)
 	end_progress();
 	/* Let no lease replace an unleased record that is still there. */
 	judge->is_forced = false;
+	/* Take over the findings, since the next survey would replace them. */
+	report->diagnosis.remaining = judge->found;
+	judge->found = (struct finding_list){.count = 0};
 	/*
 	 * Let the deletions arrive. Suppose that a slow target still has a
 	 * record: the lease that wants its name is "taken", and is not sent.
@@ -286,6 +299,7 @@ repair(struct survey *survey, bool is_confirmed)
 	if (!survey_run(survey) || !resend_run(survey) ||
 	    !survey_run_twice(survey))
 		return false;
+	finding_intersect(&report->diagnosis.remaining, &judge->found);
 	end_progress();
 	puts("After the repair:");
 	listing_print(judge);
@@ -293,7 +307,8 @@ repair(struct survey *survey, bool is_confirmed)
 }
 
 static enum cmd_leases_status
-compare(struct survey *survey, const struct cmd_leases_options *options)
+compare(struct survey *survey, const struct cmd_leases_options *options,
+    struct report *report)
 {
 	const struct judge *judge = &survey->judge;
 
@@ -303,7 +318,8 @@ compare(struct survey *survey, const struct cmd_leases_options *options)
 		listing_print_json(judge);
 	else
 		listing_print(judge);
-	if (options->is_repair && !repair(survey, options->is_confirmed))
+	if (options->is_repair &&
+	    !repair(survey, options->is_confirmed, report))
 		return LEASES_FAILED;
 	if (fflush(stdout) != 0 || ferror(stdout)) {
 		(void)survey_fail(survey, "standard output", strerror(errno));
@@ -317,6 +333,30 @@ compare(struct survey *survey, const struct cmd_leases_options *options)
 	return LEASES_AGREE;
 }
 
+/* Tells the daemon the result, if a repair was attempted. Closes report->fd. */
+static void
+send_report(const struct report *report, const struct survey *survey,
+    enum cmd_leases_status status)
+{
+	struct repair_result result = {.has_succeeded = false};
+	bool is_monitored = survey->judge.conf->leases_overdue_s > 0;
+
+	if (report->is_declined) {
+		if (report->fd != -1)
+			close(report->fd);
+		return;
+	}
+	if (status == LEASES_FAILED)
+		(void)strlcpy(result.text, survey->error, sizeof(result.text));
+	else
+		diagnosis_make(&report->diagnosis, &result);
+	if (!ctl_client_end_repair(report->fd, &result) && is_monitored &&
+	    result.has_succeeded)
+		print_error("leases",
+		    "the daemon has not recorded this repair; run it as root, "
+		    "and only one at a time");
+}
+
 enum cmd_leases_status
 cmd_leases_run(const struct conf *conf,
     const struct cmd_leases_options *options)
@@ -325,19 +365,28 @@ cmd_leases_run(const struct conf *conf,
 	    .show_progress = show_progress,
 	    .judge = {.conf = conf, .is_forced = options->is_forced}};
 	enum cmd_leases_status status = LEASES_FAILED;
+	struct report report = {.fd = -1,
+	    .diagnosis = {.judge = &survey.judge,
+		.error = survey.error,
+		.is_for_one_server = options->nsockets == 1}};
 	struct addr_table *addrs = NULL;
 
+	if (options->is_repair && conf->control_socket[0] != '\0')
+		report.fd = ctl_client_begin_repair(conf->control_socket);
 	kea_json_init(exit_out_of_memory);
 	if (prepare(&survey, options)) {
 		addrs = ctl_resolve_targets(conf);
 		if (addrs != NULL)
 			survey.session = session_new(conf, addrs);
 		if (survey.session != NULL)
-			status = compare(&survey, options);
+			status = compare(&survey, options, &report);
 		else
 			(void)survey_fail(&survey, "leases",
 			    "out of memory, or libcrypto failed");
 	}
+	if (options->is_repair)
+		send_report(&report, &survey, status);
+	free(report.diagnosis.remaining.findings);
 	session_free(survey.session);
 	addr_table_free(addrs);
 	judge_free(&survey.judge);

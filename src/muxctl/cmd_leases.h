@@ -27,7 +27,8 @@ struct cmd_leases_options {
 };
 
 /* Runs the command. If the process is root, it becomes the owner of the sockets
- * permanently. Prints an error before it returns LEASES_FAILED. */
+ * permanently. Prints an error before it returns LEASES_FAILED. A repair also
+ * sends its result to the daemon. */
 enum cmd_leases_status cmd_leases_run(const struct conf *conf,
     const struct cmd_leases_options *options);
 

@@ -114,13 +114,13 @@ ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE])
 	return status;
 }
 
-FILE *
-ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
-    unsigned timeout_ms)
+/* Sends the last message of a connection, which has CONTROL_REQUEST_SIZE bytes.
+ * Takes over fd, which may be -1. Returns what ctl_client_open() does. */
+static FILE *
+exchange(int fd, const void *message, unsigned timeout_ms)
 {
 	const struct timeval timeout = {
 	    .tv_sec = timeout_ms / 1000, .tv_usec = timeout_ms % 1000 * 1000};
-	int fd = sock_connect_unix(path, SOCK_STREAM);
 	char status[sizeof("0\n")];
 	FILE *daemon;
 
@@ -128,7 +128,7 @@ ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
 		return NULL;
 	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout,
 		sizeof(timeout)) == -1 ||
-	    send(fd, request, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) !=
+	    send(fd, message, CONTROL_REQUEST_SIZE, MSG_NOSIGNAL) !=
 		CONTROL_REQUEST_SIZE ||
 	    (daemon = fdopen(fd, "r")) == NULL) {
 		close(fd);
@@ -141,6 +141,14 @@ ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
 	return NULL;
 }
 
+FILE *
+ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
+    unsigned timeout_ms)
+{
+	return exchange(sock_connect_unix(path, SOCK_STREAM), request,
+	    timeout_ms);
+}
+
 void
 ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
@@ -148,4 +156,28 @@ ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 
 	if (daemon != NULL)
 		(void)fclose(daemon);
+}
+
+int
+ctl_client_begin_repair(const char *path)
+{
+	static const char request[CONTROL_REQUEST_SIZE] = CONTROL_REPAIR;
+	int fd = sock_connect_unix(path, SOCK_STREAM);
+
+	if (fd == -1 ||
+	    sock_send(fd, request, sizeof(request)) == CONTROL_REQUEST_SIZE)
+		return fd;
+	close(fd);
+	return -1;
+}
+
+bool
+ctl_client_end_repair(int fd, const struct repair_result *result)
+{
+	FILE *daemon = exchange(fd, result, NOTIFY_TIMEOUT_MS);
+
+	if (daemon == NULL)
+		return false;
+	(void)fclose(daemon);
+	return true;
 }

@@ -45,5 +45,11 @@ FILE *ctl_client_open(const char *path,
  * the response and any error. */
 void ctl_client_notify(const char *path,
     const char request[CONTROL_REQUEST_SIZE]);
+/* Sends CONTROL_REPAIR to the control socket at path. Call it before dropping
+ * privileges. Returns the connection, or -1. Prints nothing. */
+int ctl_client_begin_repair(const char *path);
+/* Sends the result over that connection, which may be -1, and closes it. Waits
+ * up to 15 s, and returns whether the daemon has stored it. Prints nothing. */
+bool ctl_client_end_repair(int fd, const struct repair_result *result);
 
 #endif

@@ -118,30 +118,31 @@ accept_peers(struct control *control)
 	}
 }
 
-/* Reads the request. Any further input closes the connection. */
+/* Reads the request, or the result. Any other input closes the connection. */
 static void
 receive(struct peer *peer)
 {
-	bool is_request = peer->state == PEER_READ_REQUEST;
+	bool is_result = peer->state == PEER_READ_RESULT;
+	bool is_expected = is_result || peer->state == PEER_READ_REQUEST;
 	char byte, *to = &byte;
 	size_t capacity = 1;
 	ssize_t n;
 
-	if (is_request) {
+	if (is_expected) {
 		to = peer->request + peer->nread;
 		capacity = sizeof(peer->request) - peer->nread;
 	}
 	n = recv(peer->fd, to, capacity, 0);
 	if (n == -1 && sock_is_transient(errno))
 		return;
-	if (n <= 0 || !is_request) {
+	if (n <= 0 || !is_expected) {
 		close_peer(peer);
 		return;
 	}
 	peer->nread += (size_t)n;
 	if (peer->nread < sizeof(peer->request))
 		return;
-	peer->state = PEER_REQUEST_READY;
+	peer->state = is_result ? PEER_RESULT_READY : PEER_REQUEST_READY;
 	/* Discard the request if the client has disconnected. */
 	if (recv(peer->fd, &byte, 1, MSG_PEEK) == 0)
 		close_peer(peer);
@@ -265,6 +266,20 @@ control_defer(struct peer *peer, enum peer_state state, unsigned timeout_ms)
 {
 	peer->state = state;
 	peer->until_us = mono_us() + (uint64_t)timeout_ms * 1000;
+}
+
+void
+control_await_result(struct control *control, struct peer *peer)
+{
+	size_t i;
+
+	for (i = 0; i < CONTROL_PEERS_MAX; i++) {
+		if (control->peers[i].state == PEER_READ_RESULT)
+			close_peer(&control->peers[i]);
+	}
+	peer->state = PEER_READ_RESULT;
+	peer->nread = 0;
+	peer->until_us = MONO_NEVER;
 }
 
 /* Returns whether the process may switch to a group, as root or with Linux's

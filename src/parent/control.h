@@ -7,6 +7,7 @@
  *
  * From REQUEST_READY, command.c may instead enter:
  *   RELOADING -> WRITE_RESPONSE         when the reload completes
+ *   READ_RESULT -> RESULT_READY -> WRITE_RESPONSE      after CONTROL_REPAIR
  *
  * Ownership: the parent. Threads: one.
  * Errors: a protocol violation or a timeout closes the connection.
@@ -44,6 +45,8 @@ enum peer_state {
 	PEER_READ_REQUEST,
 	PEER_REQUEST_READY,
 	PEER_RELOADING,
+	PEER_READ_RESULT,
+	PEER_RESULT_READY,
 	PEER_WRITE_RESPONSE
 };
 
@@ -54,7 +57,7 @@ struct peer {
 	uid_t uid;
 	bool is_waiting; /* runs "wait", which may never end */
 	uint64_t until_us; /* deadline of the current state */
-	char request[CONTROL_REQUEST_SIZE];
+	char request[CONTROL_REQUEST_SIZE]; /* or the result that follows it */
 	size_t nread; /* bytes of request received so far */
 	char *out; /* output buffer, owned by the peer */
 	size_t len; /* bytes in out */
@@ -109,5 +112,8 @@ void control_respond(struct peer *peer, int status, const char *text);
  * in PEER_RELOADING gets CONTROL_REFUSED, and any other is disconnected. */
 void control_defer(struct peer *peer, enum peer_state state,
     unsigned timeout_ms);
+/* Waits without a timeout for the peer's struct repair_result. Disconnects any
+ * other peer in that state, so that repairs that hang use only one slot. */
+void control_await_result(struct control *control, struct peer *peer);
 
 #endif

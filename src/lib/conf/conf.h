@@ -179,6 +179,7 @@ struct conf {
 	char *state_dir; /* an absolute path; "": none */
 	char *stats_file; /* an absolute path; "": none */
 	char *status_page; /* an absolute path; "": none */
+	unsigned leases_overdue_s; /* 0: the repair is not monitored */
 	enum log_level log_level;
 	bool audit_log;
 	struct conf_client *clients; /* sorted by key name */

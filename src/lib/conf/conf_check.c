@@ -482,6 +482,19 @@ merge_sources(struct conf_ctx *ctx)
 	ctx->conf->sources = all;
 }
 
+/* The repair sends its result over the control socket. */
+static void
+check_leases_overdue(struct conf_ctx *ctx)
+{
+	const struct conf *conf = ctx->conf;
+
+	if (conf->leases_overdue_s > 0 && conf->control_socket != NULL &&
+	    conf->control_socket[0] == '\0')
+		conf_diag_error(ctx,
+		    config_lookup(&ctx->tree, "leases_overdue_s"),
+		    "\"leases_overdue_s\" requires \"control_socket\"");
+}
+
 void
 conf_check(struct conf_ctx *ctx)
 {
@@ -502,6 +515,7 @@ conf_check(struct conf_ctx *ctx)
 		    "no address in \"listen_udp\" or \"listen_tcp\"");
 	check_listeners(ctx, "listen_udp", conf->listen_udp, conf->nlisten_udp);
 	check_listeners(ctx, "listen_tcp", conf->listen_tcp, conf->nlisten_tcp);
+	check_leases_overdue(ctx);
 
 	for (i = 0; i < conf->nclients; i++) {
 		unsigned required = clients[i].require_confirmation;

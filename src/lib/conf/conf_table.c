@@ -440,6 +440,7 @@ static const struct conf_setting top[] = {
     {TEXT(conf, control_group, ""), .requires_restart = true},
     {TEXT(conf, stats_file, ""), .read = read_path},
     {TEXT(conf, status_page, ""), .read = read_path},
+    {NUMBER(conf, leases_overdue_s, 0, 604800, 0)},
     {.name = "allow_world_readable_secrets",
 	.type = CONF_BOOL,
 	FIELD(conf, allow_world_readable_secrets)},

@@ -5,6 +5,7 @@
 #include "muxctl/leases/array.h"
 
 #define DIGEST_SHA256 1 /* RFC 4701 3.4 */
+#define SUFFIX_LABELS_MIN 1
 
 static int
 compare_address(const void *address, const void *element)
@@ -65,10 +66,12 @@ lease_is_in_pool(const struct lease_config *config, const struct addr *address)
 	return false;
 }
 
-bool
-lease_has_valid_name(const struct lease *lease)
+/* Returns whether a name has at least nlabels_min labels, and all are allowed
+ * in a host name. */
+static bool
+has_valid_labels(const struct name *name, size_t nlabels_min)
 {
-	const uint8_t *label = lease->name.data;
+	const uint8_t *label = name->data;
 	size_t nlabels = 0, i;
 
 	for (; label[0] != 0; label += label[0] + 1, nlabels++) {
@@ -81,7 +84,19 @@ lease_has_valid_name(const struct lease *lease)
 				return false;
 		}
 	}
-	return nlabels > 1;
+	return nlabels >= nlabels_min;
+}
+
+bool
+lease_has_valid_name(const struct lease *lease)
+{
+	return has_valid_labels(&lease->name, SUFFIX_LABELS_MIN + 1);
+}
+
+bool
+lease_has_valid_suffix(const struct lease *lease)
+{
+	return has_valid_labels(&lease->scope->suffix, SUFFIX_LABELS_MIN);
 }
 
 bool

@@ -84,6 +84,9 @@ bool lease_is_in_pool(const struct lease_config *config,
 /* Returns whether the lease has a valid host name with a domain (RFC 1123 2.1).
  * BIND refuses an address record at any other name. */
 bool lease_has_valid_name(const struct lease *lease);
+/* Returns whether the scope of an active lease has a suffix with which a host
+ * name can be valid. */
+bool lease_has_valid_suffix(const struct lease *lease);
 /* Returns whether the lease has only a hardware address, while the DHCID was
  * computed from another type of identifier (RFC 4701 3.3). */
 bool lease_lacks_identifier(const struct lease *lease,

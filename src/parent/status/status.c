@@ -70,9 +70,15 @@ assess(const struct status *status, const struct supervisor *supervisor,
 	if (availability->nblocked > 0 || keys_have_fault(&status->keys))
 		return STATE_FAILING;
 	if (status->workers < supervisor->current->conf->workers ||
-	    !supervisor->reload.is_ok)
+	    !supervisor->reload.is_ok || status->leases != LEASES_ON_TIME)
 		return STATE_DEGRADED;
 	return assess_targets(supervisor);
+}
+
+static uint64_t
+seconds_since(uint64_t then_us)
+{
+	return (mono_us() - then_us) / 1000000;
 }
 
 void
@@ -84,7 +90,8 @@ status_read(struct status *status, const struct supervisor *supervisor,
 	size_t i;
 
 	*status = (struct status){
-	    .uptime_s = (mono_us() - supervisor->start_us) / 1000000,
+	    .leases = leases_assess(&supervisor->leases, mono_us()),
+	    .uptime_s = seconds_since(supervisor->start_us),
 	    .sum = sum,
 	    .keys = {conf, sum, availability->is_key_blocked},
 	    .received = stats->count[STAT_RECEIVED_UDP] +
@@ -154,6 +161,31 @@ print_blocked_json(void *arg, const struct blocked_zone *blocked)
 	json_end_object(list->json);
 }
 
+static void
+describe_overdue_repair(FILE *out, enum leases_state state,
+    const struct leases *leases, void (*print)(FILE *out, const char *text))
+{
+	char age[AGE_TEXT_MAX], text[LOG_LINE_MAX];
+
+	if (state == LEASES_FAILING) {
+		snprintf(text, sizeof(text),
+		    "the repair from Kea's leases fails: %s",
+		    leases->result.text);
+		print(out, text);
+		print(out, "once you have removed that cause, run "
+			   "\"ddns-muxctl leases --repair\"");
+	} else {
+		snprintf(text, sizeof(text),
+		    "no repair from Kea's leases has finished in the last %s; "
+		    "check ddns-mux-repair.timer or the cron job, and its log",
+		    age_text(leases->limit_s, age));
+		print(out, text);
+	}
+	/* The operator may have turned the timer off to protect records. */
+	print(out, "do not repair on a standby, or soon after a restore of "
+		   "Kea's leases; see doc/HA.md 1.4 and doc/LEASES.md 5");
+}
+
 void
 status_describe_reasons(FILE *out, const struct status *status,
     const struct supervisor *supervisor, bool is_full,
@@ -179,6 +211,10 @@ status_describe_reasons(FILE *out, const struct status *status,
 	if (!supervisor->reload.is_ok)
 		print(out, "the last reload has failed; see the log");
 	table_print_reasons(out, supervisor, print);
+	/* This comes last, since a fault of a target also fails the repair. */
+	if (status->leases != LEASES_ON_TIME)
+		describe_overdue_repair(out, status->leases,
+		    &supervisor->leases, print);
 }
 
 /* Text output */
@@ -210,6 +246,26 @@ describe_limits(FILE *out, const struct status *status,
 		if (count > 0)
 			line(out, "limit", text);
 	}
+}
+
+static void
+describe_last_repair(FILE *out, const struct status *status,
+    const struct leases *leases,
+    void (*line)(FILE *out, const char *label, const char *text))
+{
+	char age[AGE_TEXT_MAX], text[LOG_LINE_MAX];
+
+	if (!leases->has_result) {
+		if (leases->limit_s > 0)
+			line(out, "leases", "no repair since the start");
+		return;
+	}
+	snprintf(text, sizeof(text), "repair %s %s ago: %s",
+	    leases->result.has_succeeded ? "succeeded" : "FAILED",
+	    age_text(seconds_since(leases->result_us), age),
+	    status->leases == LEASES_FAILING ? "see the reason"
+					     : leases->result.text);
+	line(out, "leases", text);
 }
 
 void
@@ -252,6 +308,7 @@ status_describe_daemon(FILE *out, const struct status *status,
 		    age_since(supervisor->current->serving_since_s, age));
 		line(out, "reload", text);
 	}
+	describe_last_repair(out, status, &supervisor->leases, line);
 	snprintf(text, sizeof(text), "%llu received, %llu answered",
 	    status->received, status->responded);
 	line(out, "messages", text);
@@ -438,6 +495,20 @@ finite_quantile(const char *quantile)
 }
 
 static void
+print_leases_json(struct json *json, const struct status *status,
+    const struct leases *leases)
+{
+	json_begin_object(json, "leases_repair");
+	json_bool(json, "overdue", status->leases != LEASES_ON_TIME);
+	if (leases->has_result) {
+		json_bool(json, "ok", leases->result.has_succeeded);
+		json_uint(json, "age_s", seconds_since(leases->result_us));
+		json_text(json, "result", leases->result.text);
+	}
+	json_end_object(json);
+}
+
+static void
 print_json(FILE *out, const struct status *status,
     const struct supervisor *supervisor)
 {
@@ -468,6 +539,7 @@ print_json(FILE *out, const struct status *status,
 	availability_list_blocked(supervisor->current, print_blocked_json,
 	    &blocked);
 	json_end_array(&json);
+	print_leases_json(&json, status, &supervisor->leases);
 	table_print_json(&json, supervisor);
 	keys_print_json(&json, &status->keys);
 	problem_text_print_json(&json, &supervisor->env.problems);

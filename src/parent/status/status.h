@@ -34,6 +34,7 @@ enum status_format {
  * such as "0.01" or "+Inf", or NULL before the first response. */
 struct status {
 	enum daemon_state state;
+	enum leases_state leases;
 	unsigned long long uptime_s;
 	size_t workers; /* number of ready workers */
 	unsigned long long received, responded;
@@ -63,7 +64,8 @@ void status_describe_reasons(FILE *out, const struct status *status,
  * one. The others are left out, since one server can cause hundreds. */
 void status_describe_warning(FILE *out, const struct generation *generation,
     void (*line)(FILE *out, const char *label, const char *text));
-/* Calls line() with a label and a text for the workers and the counters. */
+/* Calls line() with a label and a text for the workers, the last reload, the
+ * last repair from Kea's leases, and the counters. */
 void status_describe_daemon(FILE *out, const struct status *status,
     const struct supervisor *supervisor,
     void (*line)(FILE *out, const char *label, const char *text));

@@ -33,6 +33,8 @@ parent_stats_info(const struct supervisor *supervisor,
 	    .is_down = availability_is_down(availability),
 	    .is_key_blocked = availability->is_key_blocked,
 	    .is_reload_ok = supervisor->reload.is_ok,
+	    .is_repair_overdue =
+		leases_assess(&supervisor->leases, mono_us()) != LEASES_ON_TIME,
 	    .restarts = supervisor->restarts,
 	    .log_dropped = log_dropped(),
 	    .zones = supervisor->current->zones,

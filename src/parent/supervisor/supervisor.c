@@ -189,6 +189,8 @@ replace_current(struct supervisor *supervisor, struct generation *generation)
 	if (is_stale)
 		(void)disabled_save(generation->conf,
 		    generation->live_settings.disabled);
+	leases_set_limit(&supervisor->leases,
+	    generation->conf->leases_overdue_s, mono_us());
 	supervisor->current = generation;
 }
 

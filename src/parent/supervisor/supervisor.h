@@ -12,6 +12,7 @@
 #include "lib/os/out_file.h"
 #include "parent/supervisor/generation.h"
 #include "parent/supervisor/health.h"
+#include "parent/supervisor/leases.h"
 
 #define SUPERVISOR_PFDS_MAX \
 	((size_t)GENERATIONS_MAX * CONF_WORKERS_MAX * CHILD_PFDS)
@@ -43,6 +44,7 @@ struct supervisor {
 	struct live_settings live_settings; /* its sets are unused */
 	enum log_level min_level; /* log_level cannot lower the level further */
 	struct reload reload;
+	struct leases leases;
 	uint64_t start_us;
 	uint64_t start_time_s; /* Unix time */
 	uint64_t restarts; /* number of worker restarts */

@@ -22,6 +22,7 @@ from harness.host import needs
 from harness.host.namespace import MOUNTS, free_port, private_dev, run_unshared
 from harness.host.syslog import Syslog, syslog_of
 from harness.mux import muxctl
+from harness.mux.control_client import ctl_json
 from harness.real.kea import dhcid_record, lease_records, reverse_records
 from harness.scripted import fake
 from harness.scripted.authority import Transfer, ZoneServer, name_text
@@ -124,6 +125,10 @@ class LeaseSite:
     def run(self, *options, status, timeout=LIMIT_S):
         return muxctl(*self.words, *options, status=status, timeout=timeout)
 
+    def result(self):
+        """Returns what the daemon knows of the last repair."""
+        return ctl_json(self.daemon, "status", status=None)["leases_repair"]
+
     def assert_unchanged(self):
         assert self.types() == {"A", "PTR", "DHCID"}
         assert "lease4-resend-ddns" not in self.kea.commands
@@ -131,10 +136,10 @@ class LeaseSite:
 
 @pytest.fixture(name="make_site")
 def fixture_make_site(stack, start, pair):
-    def make(*keys, servers=pair, host="127.0.0.1"):
+    def make(*keys, servers=pair, host="127.0.0.1", **settings):
         daemon = start(servers, keys or [key("kea.", leases_only=True)],
                        listen_udp=f"{host}:{free_port()}", audit_log=True,
-                       control_socket=True, **mux.LONG_DEADLINE)
+                       control_socket=True, **mux.LONG_DEADLINE, **settings)
         kea = stack.enter_context(ScriptedKea(daemon.directory / "kea"))
         return LeaseSite(daemon, servers, kea)
     return make
@@ -292,6 +297,65 @@ def test_root_becomes_the_owner_of_the_socket(make_site, stack):
     assert site.kea.users == {nobody} and not other.users
 
 
+# The result that the daemon gets
+
+
+def test_only_a_confirmed_repair_has_a_result(make_site):
+    site = make_site()
+    site.run(status=1)
+    site.run("--repair", status=1)
+    assert "ok" not in site.result()
+    site.run(*REPAIR, status=0)
+    assert site.result()["ok"] and site.result()["result"] == (
+        "1 repaired, 0 unleased, 0 taken, 0 skipped")
+
+
+def test_new_fault_does_not_fail_the_repair(make_site):
+    """A name becomes free for its namesake after the leases were listed."""
+    def register(sock):
+        site.edit(*lease_records("client", HOST, ADDRESS))
+        site.kea.leases.append(lease(f"tv.{ZONE}.", "192.0.2.101"))
+        return success({})
+    site = make_site()
+    site.edit(f"{HOST} 0 ANY")
+    site.kea.leases = [lease()]
+    site.kea.faults["lease4-resend-ddns"] = register
+    site.run(*REPAIR, status=1)
+    assert site.result()["ok"]
+
+
+def test_result_has_the_first_line_of_an_error(make_site):
+    site = make_site()
+    site.kea.faults["lease4-get-page"] = b'{"result": 2}'
+    first, *others = site.run(*REPAIR, status=2).stderr.splitlines()
+    assert others and first.endswith('"hooks-libraries"')
+    assert not site.result()["ok"]
+    assert first == f"ddns-muxctl: {site.result()['result']}"
+
+
+@needs.root
+def test_result_is_sent_without_privileges(make_site):
+    site = make_site()
+    os.chown(site.kea.path, pwd.getpwnam("nobody").pw_uid, -1)
+    site.daemon.directory.chmod(0o755)
+    site.run(*REPAIR, status=0)
+    assert site.result()["ok"]
+
+
+@pytest.mark.parametrize("limit_s", [0, 2400])
+def test_lost_result_is_mentioned_only_if_it_matters(make_site, limit_s):
+    """Another repair begins and fails while this one waits for Kea."""
+    def overlap(sock):
+        del site.kea.faults["config-get"]
+        site.run(*REPAIR, "/nonexistent", status=2)
+        return success(CONFIG)
+    site = make_site(leases_overdue_s=limit_s)
+    site.kea.faults["config-get"] = overlap
+    errors = site.run(*REPAIR, status=0).stderr
+    assert ("has not recorded this repair" in errors) == (limit_s > 0)
+    assert site.result()["result"].startswith("/nonexistent: no such file")
+
+
 # Changes while the command runs
 
 
@@ -387,6 +451,7 @@ def test_broken_zone_does_not_stop_the_others(make_site, fault):
     site.break_forward_zone(fault)
     (line,) = site.run(*REPAIR, status=1).stderr.splitlines()
     assert 'see "ddns-muxctl status"' in line
+    assert line == f"ddns-muxctl: {site.result()['result']}"
     for server in site.servers:  # a PTR record goes only after its address
         assert [line.split()[4] for line in server.content()
                 if " PTR " in line] == [HOST]

@@ -615,7 +615,9 @@ def test_unusable_kea(dhcp):
     del dhcp.keas[1]
     with dhcp.kea.stopped():
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = False
-    assert "updates are off" in dhcp.assert_no_repair("--force", status=2)
+    error = dhcp.assert_no_repair("--force", status=2)
+    # The server that does send updates may be one that was not found.
+    assert "updates are off" in error and '"control-socket"' in error
     with dhcp.kea.stopped():
         dhcp.kea.conf["dhcp-ddns"]["enable-updates"] = True
         del dhcp.kea.conf["hooks-libraries"]
@@ -632,6 +634,11 @@ def test_server_without_updates_is_skipped(dhcp):
         del idle.conf["hooks-libraries"]
     assert listed(dhcp.repair("--force")) == LOST
     dhcp.assert_like_control()
+    # The status tells, since this server has sent updates before.
+    assert "kea-dhcp6 was not compared" in dhcp.daemon.ctl("--json")
+    dhcp.keas.remove(idle)
+    dhcp.assert_no_repair()
+    assert "repair succeeded" in dhcp.daemon.ctl()
 
 
 @pytest.mark.parametrize("scope", ["network", "subnet", "pool"])
