@@ -7,12 +7,11 @@ import pytest
 
 from harness import ROOT
 from harness.guides import guide
-from harness.guides.guide_site import (ADDRESSES, D2, GUIDE_ZONES, follows,
+from harness.guides.guide_site import (D2, GUIDE_ZONES, MUX_CONF, follows,
                                        new_host, packaged_dhcp, quick_start,
                                        with_settings)
 from harness.guides.hosts import LIMIT
 from harness.guides.site_check import answers, check_site, lease_answers
-from harness.guides.systemd_host import BootedHost
 from harness.host import needs
 from harness.wait import eventually, wait_for
 
@@ -23,14 +22,6 @@ TIMER, REPAIR = "ddns-mux-repair.timer", "ddns-mux-repair.service"
 INSTALL = "dpkg -i /usr/src/ddns-mux_*.deb"
 LEASE_S, TIMER_S = 30, 20
 GIVE_UP_LIMIT_S = 240  # a lease expires, and Kea retries its removal
-
-
-@pytest.fixture(name="booted")
-def fixture_booted(empty_site, stack):
-    kea = empty_site.hosts["kea"] = stack.enter_context(
-        BootedHost(empty_site.network, "kea", ADDRESSES["kea"]))
-    kea.boot(stack)
-    return empty_site
 
 
 def follow_readme(site):
@@ -158,20 +149,26 @@ def start_prometheus(site):
 
 
 @pytest.mark.large_package
-def test_alert_fires_while_kea_dhcp_ddns_is_stopped(booted):
+@pytest.mark.parametrize("limit_s, alert, status", [
+    (0, "DdnsMuxRepairFailing", 0), (3 * TIMER_S, "DdnsMuxRepairOverdue", 1)])
+def test_alert_fires_while_kea_dhcp_ddns_is_stopped(booted, limit_s, alert,
+                                                    status):
+    """Without a limit, this is a site that has only been upgraded from 1.0."""
     def is_firing():
-        return "DdnsMuxRepairFailing" in kea.shell(
+        return alert in kea.shell(
             "promtool query instant http://127.0.0.1:9090 "
             "'ALERTS{alertstate=\"firing\"}'").stdout
     site, kea = booted, booted.kea
     kea.systemd.install()
     follow_readme(site)
+    site.edit(MUX_CONF, lambda old: with_settings(
+        old, f"leases_overdue_s = {limit_s};"))
     start_prometheus(site)
     kea.stop(D2)
     phone = new_host(site, "phone")
     wait_for(is_firing, "the alert does not fire", GIVE_UP_LIMIT_S)
     wait_for_line(site, REPAIR, "see the log of kea-dhcp-ddns")
-    kea.run("ddns-muxctl status")  # which is still OK
+    assert kea.shell("ddns-muxctl status").returncode == status
     kea.restart(D2)
     wait_for_records(site, [phone])
     wait_for(lambda: not is_firing(), "the alert does not end", LIMIT)
