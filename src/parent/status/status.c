@@ -165,6 +165,11 @@ static void
 describe_overdue_repair(FILE *out, enum leases_state state,
     const struct leases *leases, void (*print)(FILE *out, const char *text))
 {
+	/* Warn in the same line that asks for a repair, since Nagios may mail
+	 * only that. The timer may be off to protect records. */
+	static const char warning[] =
+	    "Do not repair on a standby, or soon after a restore of Kea's "
+	    "leases; see doc/HA.md 1.4 and doc/LEASES.md 5";
 	char age[AGE_TEXT_MAX], text[LOG_LINE_MAX];
 
 	if (state == LEASES_FAILING) {
@@ -172,18 +177,18 @@ describe_overdue_repair(FILE *out, enum leases_state state,
 		    "the repair from Kea's leases fails: %s",
 		    leases->result.text);
 		print(out, text);
-		print(out, "once you have removed that cause, run "
-			   "\"ddns-muxctl leases --repair\"");
+		snprintf(text, sizeof(text),
+		    "once you have removed that cause, run "
+		    "\"ddns-muxctl leases --repair\". %s",
+		    warning);
 	} else {
 		snprintf(text, sizeof(text),
 		    "no repair from Kea's leases has finished in the last %s; "
-		    "check ddns-mux-repair.timer or the cron job, and its log",
-		    age_text(leases->limit_s, age));
-		print(out, text);
+		    "check ddns-mux-repair.timer or the cron job, and its log. "
+		    "%s",
+		    age_text(leases->limit_s, age), warning);
 	}
-	/* The operator may have turned the timer off to protect records. */
-	print(out, "do not repair on a standby, or soon after a restore of "
-		   "Kea's leases; see doc/HA.md 1.4 and doc/LEASES.md 5");
+	print(out, text);
 }
 
 void

@@ -61,7 +61,7 @@ def test_two_failed_repairs_degrade_until_one_succeeds(monitored, shim):
     assert first == ("ddns-mux is degraded: the repair from Kea's leases "
                      f"fails: {CAUSE}")
     assert max(map(len, others)) <= 80
-    assert "soon after a restore" in "".join(others)
+    assert "soon after a restore" in " ".join(" ".join(others).split())
     assert re.search("repair FAILED 1\\d minutes ago", "".join(others))
     report(daemon, True, TOTALS.encode())
     assert re.search(rf"\nleases +repair succeeded \d+ \w+ ago: {TOTALS}\n",
@@ -88,6 +88,8 @@ def test_reload_does_not_clear_the_alarm(monitored, shim):
     daemon.ctl("reload")
     text = assert_overdue(daemon, True)
     assert text.startswith(NOT_RUNNING) and "--repair" not in text
+    # Whoever gets only the first line must not enable the timer unwarned.
+    assert "soon after a restore" in text.splitlines()[0]
 
 
 def test_fault_of_a_target_is_the_first_reason(monitored, shim):
