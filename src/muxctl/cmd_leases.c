@@ -353,8 +353,8 @@ send_report(const struct report *report, const struct survey *survey,
 	if (!ctl_client_end_repair(report->fd, &result) && is_monitored &&
 	    result.has_succeeded)
 		print_error("leases",
-		    "the daemon has not recorded this repair; run it as root, "
-		    "and only one at a time");
+		    "the daemon has not recorded this repair; run it again as "
+		    "root, while no other repair runs");
 }
 
 enum cmd_leases_status

@@ -6,7 +6,9 @@
 #include "lib/dns/text.h"
 #include "muxctl/leases/listing.h"
 
-#define FEW_LEASES 4 /* so many can be the first to renew by chance */
+/* A lead of this many skipped leases is no evidence of a wrong suffix. Their
+ * clients may by chance have been the first to renew after a reload. */
+#define FEW_LEASES 4
 
 /* DHCP servers that are left out */
 
@@ -116,7 +118,7 @@ is_comparable(const struct lease *lease, const struct lease *sample)
 static bool
 affects_most_leases(const struct judge *judge, const struct lease *sample)
 {
-	long margin = 0, recent_margin = 0;
+	long margin = 0, recent_margin = 0; /* affected minus other leases */
 	size_t i;
 
 	for (i = 0; i < judge->nleases; i++) {
