@@ -38,5 +38,7 @@ def test_conflict_ends_wait_and_is_printed_once(rig):
     rig.add("knot")
     daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
     waited = daemon.ctl("wait", "--timeout", str(mux.ENDLESS_MS), status=1)
+    # When the other zone is verified, the conflict is the first reason.
+    eventually(lambda: "checking" in output(daemon, "status", status=1), False)
     for text in " ".join(waited.split()), check_status(daemon, "degraded"):
         assert text.count(f"printer.{FORWARD} is on") == 1

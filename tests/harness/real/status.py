@@ -25,7 +25,8 @@ def output(daemon, *command, status):
 
 
 def check_status(daemon, state, zones_by_key=None):
-    """Also compares the other forms of the status, and returns its text."""
+    """Also compares the other forms of the status. Returns its text without the
+    first line, which repeats a reason."""
     zones_by_key = zones_by_key or {CLIENT_KEY: STATUS_ZONES}
     keys = {key.name: key for key in zones_by_key}
     forms = {}
@@ -46,8 +47,9 @@ def check_status(daemon, state, zones_by_key=None):
     assert set(re.findall(r'key_failing{key="(.*?)".*} 1', forms["metrics"])
                ) == {row["key"] for row in found["blocked"]}
     assert (f"{state}\nreason " in forms["text"]) == (state != "OK")
-    text = " ".join(forms["text"].split())
-    summary, _, reason = forms["text"].splitlines()[0].partition(": ")
+    first_line, details = forms["text"].split("\n", 1)
+    text = " ".join(details.split())
+    summary, _, reason = first_line.partition(": ")
     assert summary == f"ddns-mux is {state}"
     assert bool(reason) == (state != "OK")
     assert "ddns-muxctl status" not in text
