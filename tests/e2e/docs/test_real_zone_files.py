@@ -12,13 +12,12 @@ from harness.guides.adopting_steps import (BindSigning, InlineBindSigning,
                                            KnotSigning, PowerDnsSigning, owners)
 from harness.guides.guide_site import EMPTY_ZONE, compare, follows, holds
 from harness.guides.lived_in import NS1, NS2, PRIMARY, ROLE_RECORDS, records_at
-from harness.wait import eventually
+from harness.wait import eventually, wait_for
 
 BIND_FILE = "/var/lib/bind/example.org.zone"
 KNOT_FILE = "/var/lib/knot/example.org.zone"
 LOAD = {"pdns": "pdnsutil load-zone example.org new && pdns_control purge",
-        "bind": f"rndc freeze example.org && cp new {BIND_FILE} && "
-                "rndc thaw example.org",
+        "bind": f"cp new {BIND_FILE} && rndc thaw example.org",
         "knot": "knotc -b zone-freeze example.org && "
                 f"knotc -b zone-flush example.org && cp new {KNOT_FILE} && "
                 "knotc -b zone-reload example.org && "
@@ -32,12 +31,24 @@ def serial(host):
     return int(holds(host, "example.org", "SOA")[2])
 
 
+def freeze_bind(host):
+    """Returns when named has written the zone file, as SERVERS 2.2 advises."""
+    def is_written():
+        status = host.run("rndc zonestatus example.org")
+        number = re.search(r"(?m)^serial: (\d+)", status)[1]
+        return re.search(rf"\s{number} *; serial", host.run(f"cat {BIND_FILE}"))
+    host.run("rndc freeze example.org")
+    wait_for(is_written, "named has not written the zone file")
+
+
 def deploy(host, program, **wanted):
     """Returns when the server has loaded a file with these addresses."""
     number = serial(host) + SERIAL_STEP
     host.write("/root/new", "".join([
         EMPTY_ZONE.replace(" 1 ", f" {number} "), ROLE_RECORDS[PRIMARY],
         *(f"{label} 3600 A {data}\n" for label, data in wanted.items())]))
+    if program == "bind":
+        freeze_bind(host)
     host.run(LOAD[program])
     eventually(lambda: serial(host) >= number, True)
 
@@ -105,7 +116,7 @@ def test_edit_under_inline_signing_needs_a_higher_serial(empty_site):
 
     def edit(name, step):
         compare(site)
-        site.host("ns1").run("rndc freeze example.org")
+        freeze_bind(site.host("ns1"))
         site.edit(BIND_FILE, lambda old: re.sub(
             r"\d+(?= *; serial)", lambda match: str(int(match[0]) + step), old)
             + f"{name} 3600 A {NEW}\n", "ns1")
