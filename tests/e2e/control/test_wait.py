@@ -22,9 +22,9 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
              "conflict")
     zone = zone_status(daemon, 1)["mem-2"]
     assert zone["conflicts"] == 1 and '"ddns-muxctl sync' in zone["reason"]
-    text = daemon.ctl("-v", status=1)
-    assert zone["reason"] in " ".join(text.replace("\\\n", "").split())
-    assert max(map(len, text.splitlines()[1:])) <= 80
+    _, wrapped = daemon.ctl("-v", status=1).split("\n", 1)
+    assert zone["reason"] in " ".join(wrapped.replace("\\\n", "").split())
+    assert max(map(len, wrapped.splitlines())) <= 80
     assert f'zone_state{{target="mem-2",zone="{zone["zone"]}"}} 2\n' \
         in daemon.ctl("stats", "--prometheus")
     assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")

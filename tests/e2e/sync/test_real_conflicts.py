@@ -180,8 +180,9 @@ def test_command_in_a_conflict_resolves_only_that_name(rig, tmp_path, name):
     daemon, one, two = rig.start("knot", "knot", **QUICK_START)
     rig.edit(two, f"add {name} 60 TXT kept")
     daemon.verify()
+    _, wrapped = daemon.ctl("status", status=1).split("\n", 1)
     command = re.search(f'"(ddns-muxctl sync \\S+ --from {two.name} [^"]*)"',
-                        daemon.ctl("status", status=1))[1]
+                        wrapped)[1]
     one.edit("add scanner 60 A 192.0.2.8")
 
     wrapper = tmp_path / "ddns-muxctl"
