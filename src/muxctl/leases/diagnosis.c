@@ -81,17 +81,20 @@ has_ptr(const struct judge *judge, const struct lease *lease)
 		   TYPE_PTR, lease->name.data, lease->name.len) != NULL;
 }
 
-/* Returns whether a lease lacks its address record because of Kea's suffix,
- * rather than because of the name that its client has asked for. */
+/* Returns whether a lease is skipped because of Kea's suffix or of the listed
+ * zones, rather than because of the name that its client has asked for. */
 static bool
 has_unusable_suffix(const struct judge *judge, const struct lease *lease)
 {
 	const struct finding *finding = finding_of_lease(&judge->found, lease);
 
-	if (finding == NULL || finding->type == TYPE_PTR || !has_suffix(lease))
+	if (finding == NULL || !has_suffix(lease))
 		return false;
+	/* The host may have its records, but their loss would go unnoticed. */
+	if (lease->is_unlisted_zone_served)
+		return true;
 	/* A PTR record shows that Kea updates the domain on another server. */
-	if (has_ptr(judge, lease))
+	if (finding->type == TYPE_PTR || has_ptr(judge, lease))
 		return false;
 	if (finding->reason == REASON_INVALID_NAME)
 		return !lease_has_valid_suffix(lease);

@@ -59,6 +59,8 @@ struct lease {
 	bool wants_address, wants_ptr;
 	/* One of those records is in a zone that was not transferred. */
 	bool has_unlisted_zone;
+	/* A target serves such a zone; it is not delegated to other servers. */
+	bool is_unlisted_zone_served;
 	uint16_t identifier_type;
 	size_t identifier_len;
 	uint8_t identifier[LEASE_IDENTIFIER_MAX];

@@ -571,3 +571,29 @@ def test_lease_in_an_unlisted_zone_is_not_sent(make_site, stack, unlisted):
     site.kea.leases = [lease(f"tv.lab.{ZONE}", "192.0.2.101")]
     assert "does not list" in site.run(*REPAIR, status=0).stdout
     site.assert_unchanged()
+
+
+@pytest.mark.parametrize("unlisted, is_served", [
+    (f"lab.{ZONE}", True), (REVERSE, True), (f"lab.{ZONE}", False)])
+def test_repair_fails_if_it_cannot_see_a_zone_of_the_targets(
+        make_site, stack, unlisted, is_served):
+    """The host has its records, but a loss would not be noticed. A zone on
+    another server cannot be listed, so that must raise no alarm."""
+    suffix, zones = f"lab.{ZONE}", [f"lab.{ZONE}", *ZONES]
+    listed = [zone for zone in zones if zone != unlisted]
+    server = ZoneServer("one", zones if is_served else listed)
+    site = make_site(key("kea.", zones=[*listed, "arpa"]),
+                     servers=[stack.enter_context(server)])
+    site.kea.faults["config-get"] = success(
+        {"Dhcp4": CONFIG["Dhcp4"] | {"ddns-qualifying-suffix": suffix}})
+    site.kea.leases = [lease(f"tv.{suffix}.", "192.0.2.101")]
+    site.edit(*lease_records("client", f"tv.{suffix}.", "192.0.2.101"))
+    site.run(*REPAIR, status=0)
+    assert site.result()["ok"] != is_served
+    if is_served:
+        assert '"zones" does not list' in site.result()["result"]
+        text = site.daemon.file.read_text()
+        site.daemon.file.write_text(text.replace('"arpa"', f'"{unlisted}"'))
+        site.daemon.ctl("reload")
+        site.run(*REPAIR, status=0)
+        assert site.result()["result"].endswith(" 0 skipped")
