@@ -10,6 +10,11 @@
  * clients may by chance have been the first to renew after a reload. */
 #define FEW_LEASES 4
 
+/* Ends the advice for a subnet, which may be for guests and have no names on
+ * purpose. */
+#define UNLESS_INTENDED \
+	"If that subnet needs no names, turn off its \"ddns-send-updates\""
+
 /* DHCP servers that are left out */
 
 static bool
@@ -186,7 +191,7 @@ add_wrong_suffix(struct sbuf *text, const struct lease *lease)
 		    suffix);
 	if (!lease->has_unlisted_zone)
 		sbuf_add(text, ". A new suffix reaches each host when it "
-			       "renews its lease");
+			       "renews its lease. " UNLESS_INTENDED);
 }
 
 /* Hosts that remain stale or missing */
@@ -219,8 +224,7 @@ add_no_reverse_zone(struct sbuf *text, const struct addr *address)
 	sbuf_addf(text,
 	    "%s has no reverse zone; add one, such as %s (doc/EVERYDAY.md 5). ",
 	    addr_host_text(address, host), name_text(&zone, name));
-	sbuf_add(text, "If that subnet needs no names, turn off its "
-		       "\"ddns-send-updates\"");
+	sbuf_add(text, UNLESS_INTENDED);
 }
 
 static void
