@@ -86,16 +86,17 @@ has_ptr(const struct judge *judge, const struct lease *lease)
 		   TYPE_PTR, lease->name.data, lease->name.len) != NULL;
 }
 
-/* Returns whether a lease is skipped because of Kea's suffix or of the listed
- * zones, rather than because of the name that its client has asked for. */
+/* Returns whether a lease is skipped because Kea's suffix is wrong or a zone is
+ * not listed, rather than because of the name that its client has asked for. */
 static bool
-has_unusable_suffix(const struct judge *judge, const struct lease *lease)
+is_misconfigured(const struct judge *judge, const struct lease *lease)
 {
 	const struct finding *finding = finding_of_lease(&judge->found, lease);
 
 	if (finding == NULL || !has_suffix(lease))
 		return false;
-	/* The host may have its records, but their loss would go unnoticed. */
+	/* Count the lease even if it has its records, since their loss would go
+	 * unnoticed. */
 	if (lease->is_unlisted_zone_served)
 		return true;
 	/* A PTR record shows that Kea updates the domain on another server. */
@@ -120,9 +121,9 @@ is_comparable(const struct lease *lease, const struct lease *sample)
 	       has_suffix(lease);
 }
 
-/* Returns whether the suffix is unusable for most of the comparable leases, or
- * for most of those since Kea's reload. The older leases keep their names
- * until they are renewed. */
+/* Returns whether most of the comparable leases are misconfigured, or most of
+ * those since Kea's reload. The older leases keep their names until they are
+ * renewed. */
 static bool
 affects_most_leases(const struct judge *judge, const struct lease *sample)
 {
@@ -135,7 +136,7 @@ affects_most_leases(const struct judge *judge, const struct lease *sample)
 
 		if (!is_comparable(lease, sample))
 			continue;
-		vote = has_unusable_suffix(judge, lease) ? 1 : -1;
+		vote = is_misconfigured(judge, lease) ? 1 : -1;
 		margin += vote;
 		if (!lease->predates_reload)
 			recent_margin += vote;
@@ -143,9 +144,10 @@ affects_most_leases(const struct judge *judge, const struct lease *sample)
 	return margin > 0 || recent_margin > FEW_LEASES;
 }
 
-/* Returns a lease of a subnet whose suffix is wrong, or NULL. */
+/* Returns a lease of a subnet whose suffix is wrong or whose zone is not
+ * listed, or NULL. */
 static const struct lease *
-find_wrong_suffix(const struct judge *judge)
+find_misconfigured_subnet(const struct judge *judge)
 {
 	const struct lease *checked = NULL;
 	size_t i;
@@ -155,8 +157,7 @@ find_wrong_suffix(const struct judge *judge)
 		const struct lease *lease = &judge->leases.leases[i];
 
 		/* A lease that wants no record may have no scope. */
-		if (!lease->wants_address ||
-		    !has_unusable_suffix(judge, lease) ||
+		if (!lease->wants_address || !is_misconfigured(judge, lease) ||
 		    (checked != NULL && is_comparable(lease, checked)))
 			continue;
 		if (affects_most_leases(judge, lease))
@@ -167,7 +168,7 @@ find_wrong_suffix(const struct judge *judge)
 }
 
 static void
-add_wrong_suffix(struct sbuf *text, const struct lease *lease)
+add_misconfigured_subnet(struct sbuf *text, const struct lease *lease)
 {
 	struct name network = reverse_network(&lease->address);
 	char suffix[NAME_TEXT_MAX], reverse[NAME_TEXT_MAX], host[ADDR_TEXT_MAX];
@@ -262,7 +263,7 @@ diagnosis_make(const struct diagnosis_input *input,
 	const struct judge *judge = input->judge;
 	const char *server =
 	    input->is_for_one_server ? NULL : find_lost_server(judge);
-	const struct lease *skipped = find_wrong_suffix(judge);
+	const struct lease *skipped = find_misconfigured_subnet(judge);
 	const struct finding *missing =
 	    find_example(&input->remaining, VERDICT_MISSING);
 	const struct finding *stale =
@@ -276,7 +277,7 @@ diagnosis_make(const struct diagnosis_input *input,
 	if (server != NULL)
 		add_lost_server(&text, server);
 	else if (skipped != NULL)
-		add_wrong_suffix(&text, skipped);
+		add_misconfigured_subnet(&text, skipped);
 	else if (missing != NULL && missing->reason == REASON_NO_REVERSE_ZONE)
 		add_no_reverse_zone(&text, &missing->address);
 	else if (missing != NULL)
