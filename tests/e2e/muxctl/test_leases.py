@@ -587,8 +587,9 @@ def test_repair_fails_if_it_cannot_see_a_zone_of_the_targets(
     site.kea.faults["config-get"] = success(
         {"Dhcp4": CONFIG["Dhcp4"] | {"ddns-qualifying-suffix": suffix}})
     site.kea.leases = [lease(f"tv.{suffix}.", "192.0.2.101")]
-    site.edit(*lease_records("client", f"tv.{suffix}.", "192.0.2.101"))
-    site.run(*REPAIR, status=0)
+    records = lease_records if is_served else reverse_records
+    site.edit(*records("client", f"tv.{suffix}.", "192.0.2.101"))
+    assert "does not list" in site.run(*REPAIR, status=0).stdout
     assert site.result()["ok"] != is_served
     if is_served:
         assert '"zones" does not list' in site.result()["result"]
