@@ -598,3 +598,13 @@ def test_repair_fails_if_it_cannot_see_a_zone_of_the_targets(
         site.daemon.ctl("reload")
         site.run(*REPAIR, status=0)
         assert site.result()["result"].endswith(" 0 skipped")
+
+
+def test_zone_that_only_sync_zones_lists_raises_no_alarm(make_site):
+    site = make_site(key("kea.", zones=[ZONE, "arpa"]), sync_zones=[REVERSE])
+    site.kea.faults["config-get"] = success(
+        {"Dhcp4": CONFIG["Dhcp4"] | {"ddns-qualifying-suffix": ZONE}})
+    site.kea.leases = [lease()]
+    site.run(*REPAIR, status=0)
+    assert site.result()["ok"]
+    assert site.result()["result"].endswith(" 0 skipped")
