@@ -26,7 +26,7 @@ struct export_data {
 	unsigned client_deadline_ms;
 };
 
-/* The functions in powerdns.sh, as a string. Makefile.am generates it. */
+/* The functions in powerdns.sh, as a string. src/src.am generates it. */
 extern const char export_format_powerdns_sh[];
 
 /* Returns a buffer size in bytes that is enough for any of the formats. */

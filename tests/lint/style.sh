@@ -50,7 +50,7 @@ for f in $scripts .ci/run debian/ddns-mux.init debian/ddns-mux.p*; do
 	    error "$f: not POSIX sh"
 done
 # These scripts share variables with rc.subr.
-for f in conf/openbsd/pkg/*.rc conf/freebsd/files/*.in; do
+for f in conf/packaging/openbsd/pkg/*.rc conf/packaging/freebsd/files/*.in; do
 	dash -n "$f" && shellcheck -s sh -S warning -e SC2034,SC2154 "$f" >&2 ||
 	    error "$f: not POSIX sh"
 done
@@ -69,8 +69,8 @@ found=$(grep -rn -A 1 'bin/python[3]' $scripts debian conf doc \
 [ -z "$found" ] || error "python3 without -I: $found"
 
 # The rows of a Markdown table cannot be wrapped, and neither can a cron job.
-for f in README tests/README doc/[A-Z]* doc/design/* conf/*/pkg/DESCR \
-    conf/*/pkg-descr; do
+for f in README tests/README doc/[A-Z]* doc/design/* \
+    conf/packaging/*/pkg/DESCR conf/packaging/*/pkg-descr; do
 	found=$(LC_ALL=C grep -nE '[^ -~	]|^[^|].{80}|[[:blank:]]$' \
 	    "$f" | grep -vF ' * * * * ' || true)
 	[ -z "$found" ] ||

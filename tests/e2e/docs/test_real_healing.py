@@ -138,7 +138,7 @@ def start_prometheus(site):
     kea = site.kea
     write_metrics(site)
     kea.write("/etc/prometheus/ddns-mux.rules.yml", (
-        ROOT / "conf/ddns-mux.rules.yml").read_text().replace(
+        ROOT / "conf/monitoring/ddns-mux.rules.yml").read_text().replace(
             "for: 1h", f"for: {2 * TIMER_S}s"))
     kea.write("/etc/prometheus/prometheus.yml",
               "global: { evaluation_interval: 1s }\n" +

@@ -68,7 +68,7 @@ def test_each_command_has_help_and_accepts_a_file(tmp_path):
 
 def test_bash_completes_commands_and_targets(controlled):
     daemon, *_ = controlled(sync_zones=["a.test"])
-    file = ROOT / "conf" / "ddns-muxctl.bash"
+    file = ROOT / "conf/packaging/ddns-muxctl.bash"
     directory = str(pathlib.Path(mux.CTL).parent)
 
     def complete(*words):

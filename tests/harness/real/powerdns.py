@@ -3,7 +3,6 @@
 import contextlib
 import http.client
 import json
-import pathlib
 import re
 import sqlite3
 import subprocess
@@ -31,7 +30,7 @@ def powerdns_version():
 
 def faster_deletions(backend):
     """Returns the SQL statements and the PowerDNS setting of SERVERS 1.4."""
-    return [pathlib.Path(ROOT, f"conf/subzone-g{backend}.{suffix}").read_text()
+    return [(ROOT / f"conf/powerdns/subzone-g{backend}.{suffix}").read_text()
             for suffix in ("sql", "conf")]
 
 

@@ -47,24 +47,24 @@ installed >"$work/installed"
 # The port moves the example after "make install".
 sed -n -e 's/^@bin //' -e 's/^@man //' -e '/^@/d' \
     -e 's,^share/examples/,share/doc/,' -e '/[^/]$/p' \
-    conf/openbsd/pkg/PLIST >"$work/listed"
-same_as_installed conf/openbsd/pkg/PLIST
+    conf/packaging/openbsd/pkg/PLIST >"$work/listed"
+same_as_installed conf/packaging/openbsd/pkg/PLIST
 sed 's,^man/,share/man/,' "$work/installed" | sort >"$work/moved"
 mv "$work/moved" "$work/installed"
 sed -e '/^@/d' -e 's,%%DOCSDIR%%,share/doc/ddns-mux,' -e 's/\.gz$//' \
-    conf/freebsd/pkg-plist >"$work/listed"
-same_as_installed conf/freebsd/pkg-plist
-for list in conf/openbsd/pkg/PLIST conf/freebsd/pkg-plist; do
+    conf/packaging/freebsd/pkg-plist >"$work/listed"
+same_as_installed conf/packaging/freebsd/pkg-plist
+for list in conf/packaging/openbsd/pkg/PLIST conf/packaging/freebsd/pkg-plist; do
 	! grep -q '^@sample.*/ddns-mux\.conf' "$list" ||
 	    error "$list: a sample configuration makes init refuse"
 	grep -q '^@.*/db/ddns-mux' "$list" || error "$list: no state directory"
 done
 
 version=$(sed -n 's/^PACKAGE_VERSION = //p' "$build/Makefile")
-grep -qx "DISTNAME =	ddns-mux-$version" conf/openbsd/Makefile ||
-    error "conf/openbsd/Makefile: not version $version"
-grep -qx "DISTVERSION=	$version" conf/freebsd/Makefile ||
-    error "conf/freebsd/Makefile: not version $version"
+grep -qx "DISTNAME =	ddns-mux-$version" conf/packaging/openbsd/Makefile ||
+    error "conf/packaging/openbsd/Makefile: not version $version"
+grep -qx "DISTVERSION=	$version" conf/packaging/freebsd/Makefile ||
+    error "conf/packaging/freebsd/Makefile: not version $version"
 [ "$(grep -Fc "ddns-mux-$version.tar.gz" doc/INSTALL.md)" = 2 ] ||
     error "doc/INSTALL.md: not version $version for both systems"
 

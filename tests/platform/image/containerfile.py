@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Parses conf/Containerfile. As a program, builds its stages without a
-container engine: ../fresh-debian.sh runs each step in build-image/STAGE, a
+"""Parses conf/packaging/Containerfile. As a program, builds its stages without
+a container engine: ../fresh-debian.sh runs each step in build-image/STAGE, a
 minimal Debian made by debootstrap. Instructions that it does not know are
 errors."""
 import os
@@ -19,7 +19,8 @@ AT_RUN_TIME = ("USER", "EXPOSE", "HEALTHCHECK", "CMD")
 def stages():
     """Returns {stage: [(instruction, argument), ...]}, starting with FROM."""
     found = {}
-    text = (TOP / "conf/Containerfile").read_text().replace("\\\n", "")
+    file = TOP / "conf/packaging/Containerfile"
+    text = file.read_text().replace("\\\n", "")
     for instruction, argument in re.findall(r"(?m)^([^#\s]+) (.*)", text):
         if instruction == "FROM":
             steps = found[argument.split(" AS ")[1]] = []
