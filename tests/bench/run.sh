@@ -7,8 +7,8 @@
 #
 # Each benchmark with real servers has its own script in this directory:
 #
-#	sh tests/bench/run.sh --alternatives | --kea | --repair | --fill |
-#	    --compare | --secondary | --sync | --burst | --leases
+#	sh tests/bench/run.sh --alternatives | --kea | --fill | --compare |
+#	    --secondary | --sync | --burst | --leases
 #
 # Not part of the test suite. doc/design/BENCHMARKS.md has the main results.
 
@@ -36,8 +36,8 @@ build_all >"$build/bench.log" 2>&1 || {
 PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
---alternatives | --kea | --repair | --fill | --compare | --secondary | \
-    --sync | --burst | --leases)
+--alternatives | --kea | --fill | --compare | --secondary | --sync | \
+    --burst | --leases)
 	file=${1#--}.py
 	shift
 	;;
