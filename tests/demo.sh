@@ -636,7 +636,7 @@ Two servers without a shared database ended with the same records, after an
 outage, a wiped disk, and an edit by hand.  A static name stayed protected.
 A lease survived an outage of ddns-mux itself, and one command made up for
 the updates that Kea had lost.
-To set up your own site, see the quick start in README.
+To set up your own site, follow doc/QUICKSTART.md.
 EOF
 [ -z "$once" ] || exit 0
 

@@ -429,7 +429,7 @@ print_next_steps(const struct init *init)
 	       "will be undone.\n"
 	       "If Kea already updates DNS, continue with the guide "
 	       "ADOPTING.md.\n"
-	       "Otherwise, this was step 1 of the quick start in README, which "
+	       "Otherwise, this was step 1 of the guide QUICKSTART.md, which "
 	       "continues:\n"
 	       "\n2. Set up each name server with the output of its command. "
 	       "PROGRAM is\n"

@@ -3,17 +3,24 @@
 # Checks that the guides and sections named in references such as
 # "doc/HA.md", "doc/SERVERS.md 1.2" and "doc/SERVERS.md 1, 2 and 3" exist, and
 # that the links in the guides lead to the files and sections that they name.
+# "section 1 of doc/SERVERS.md" is another form of "doc/SERVERS.md 1".
 #   sh references.sh SRCDIR
 set -eu
 cd "$1"
 number='[0-9]+(\.[0-9]+)?'
 reference="doc/(design/)?[A-Z][A-Z-]+(\.md)?( $number((,| and| or) $number)*)?"
 
+# one_line FILE: prints it as one line, with each section after its guide.
+one_line()
+{
+	sed 's/^[[:blank:]*#]*//' "$1" | tr '\n' ' ' |
+	    sed -E 's,[Ss]ection ([0-9.]+) of (doc/[A-Za-z/-]+\.md),\2 \1,g'
+}
+
 # references FILE: prints one per line, even if it spans lines of a comment.
 references()
 {
-	sed 's/^[[:blank:]*#]*//' "$1" | tr '\n' ' ' | grep -oE "$reference" |
-	    sed -E 's/,| and| or//g'
+	one_line "$1" | grep -oE "$reference" | sed -E 's/,| and| or//g'
 }
 
 # check_references FILE: prints an error for each one that is wrong.
@@ -40,7 +47,7 @@ anchors()
 # the text of a link ends with a number, it must be that of the section.
 check_links()
 {
-	tr '\n' ' ' <"$1" | grep -oE '\[[^][]+\]\([^):]+\)' |
+	one_line "$1" | grep -oE '\[[^][]+\]\([^):]+\)' |
 	    sed -E 's/^\[(.*)\]\(([^#]*)#?(.*)\)$/\1|\2|\3/' |
 	    while IFS='|' read -r text file anchor; do
 		target=${1%/*}/${file:-${1##*/}}

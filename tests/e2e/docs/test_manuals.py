@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The manual pages: groff and mandoc render the same text, each synopsis
-matches the usage message, and the settings match the parser, the example file
-and README.
+matches the usage message, and the settings match the parser and the example
+file.
 
 The parser's settings are obtained from ddns-mux -nv, which prints each one with
 its default. Its error messages reveal types, ranges and keywords."""
@@ -382,8 +382,10 @@ def test_manual_examples_are_valid(tmp_path, items, parser):
             tmp_path, 'listen_udp = "127.0.0.1:5320";\n'
             f"incoming_tsig = {{ {groups['client']} }};\n"
             f"targets = {{ {groups['target']} }};\n", parser)
-    assert_accepted(tmp_path, "\n".join(
-        section("ddns-mux.conf.5", "EXAMPLES")[1:]), parser)
+    plain, sync = re.findall(r"(?m)(?:^ {6,}.*\n)+", "\n".join(
+        section("ddns-mux.conf.5", "EXAMPLES")) + "\n")
+    assert_accepted(tmp_path, plain, parser)
+    assert_accepted(tmp_path, plain + sync, parser)
 
 
 def assert_accepted(directory, text, parser):
@@ -396,7 +398,7 @@ def assert_accepted(directory, text, parser):
     assert set(given) <= unusual
 
 
-# The example file and README
+# The example file
 
 
 def test_example_file_lists_all_settings_and_defaults(tmp_path, parser):

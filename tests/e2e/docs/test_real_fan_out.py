@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: ISC
-"""README's example as a plain fan-out, under systemd and without root."""
+"""A plain fan-out: README's example without root, and the quick start without
+sync under systemd."""
 import base64
 import os
 import re
+import shlex
+import signal
 import subprocess
 
 import pytest
 
 from harness import ROOT, mux
 from harness.guides import guide
-from harness.guides.guide_site import (ADDRESSES, EXISTING_DHCP, MUX_CONF,
-                                       GuideSite, follows, holds,
+from harness.guides.guide_site import (ADDRESSES, D2, D2_CONF, EXISTING_DHCP,
+                                       MUX_CONF, SSH, GuideSite, follows, holds,
                                        merged_into_kea)
 from harness.guides.hosts import LIMIT
-from harness.guides.site_check import check_site
+from harness.guides.site_check import answers, check_site
 from harness.guides.systemd_host import BootedHost
 from harness.host import needs
 from harness.host.namespace import free_port
@@ -25,13 +28,101 @@ from harness.real.zones import transfer, zone_at_start
 from harness.wait import eventually, wait_for
 from harness.wire import Key
 
-WITH_SYNC = guide.figure("README 0", "incoming_tsig")
-CONFIGURATION = re.sub(r".*# sync\n", "", WITH_SYNC)
-KEA_KEY = "kea-ddns-key"
-SERVER_KEYS = "ddns-mux-pdns-1", "ddns-mux-pdns-2"
+CONFIGURATION = guide.figure("README 0", "incoming_tsig")
+KEA_KEY = "kea"
+SERVERS = "pdns-1", "pdns-2"  # also the names of their keys in README
+README_LINES_MAX = 120
 
 
-# Without root
+# README, word for word
+
+
+class Account:
+    """An ordinary user of a host that has the programs installed."""
+
+    def __init__(self, host):
+        self.host = host
+        host.run("useradd --home-dir /var/tmp/bob --create-home bob && "
+                 "mount -t tmpfs -o mode=755 none /usr/local/sbin && "
+                 f"install {mux.BINARY} {mux.CTL} /usr/local/sbin")
+
+    def login(self, script):
+        """Returns a command that runs the script in a new terminal, with
+        Debian's PATH and umask for such a user."""
+        return ["setpriv", "--reuid=bob", "--regid=bob", "--init-groups",
+                "--reset-env", "sh", "-ec",
+                f"PATH=/usr/bin:/bin; umask 002; cd\n{script}"]
+
+    def run(self, script):
+        return self.host.run(shlex.join(self.login(script)))
+
+
+def start_readme_example(site, stack, account):
+    """Follows README up to the daemon. Returns its process, and a line that
+    resumes the first terminal."""
+    terminal = account.run(guide.figure("README 0", "genkey") + (
+        'echo "PATH=$PATH; umask $(umask); cd $PWD;"'))
+    account.run(f"{terminal} cat >mux.conf <<'END'\n{CONFIGURATION}END")
+    *exports, start = guide.figure("README 0", "ddns-mux -d").splitlines()
+    for name, line in zip(SERVERS, exports, strict=True):
+        export, address, remote = SSH.fullmatch(line).groups()
+        assert address == ADDRESSES[name]
+        site.ssh(account.run(terminal + export), name, remote)
+    daemon = stack.enter_context(subprocess.Popen(
+        site.kea.enter(*account.login(f"{terminal} exec {start}")),
+        stderr=subprocess.PIPE))
+    daemon.log = Log(daemon.stderr)
+    stack.callback(daemon.log.thread.join, LIMIT)
+    stack.callback(daemon.terminate)
+    daemon.log.wait("notice: ready", LIMIT)
+    return daemon, terminal
+
+
+def assert_servers_have(site, name, kind, data):
+    query = f"{name} {kind}"
+    for server in map(site.host, SERVERS):
+        eventually(lambda s=server: answers(s, [query]), {query: [data]})
+
+
+@pytest.mark.core
+def test_readme_works_for_an_ordinary_user(empty_site, stack):
+    site, account = empty_site, Account(empty_site.kea)
+    daemon, terminal = start_readme_example(site, stack, account)
+    account.run(guide.figure("README 0", "nsupdate"))
+    daemon.log.wait(guide.pattern(guide.figure("README 0", "rcode=").strip()),
+                    LIMIT)
+    assert_servers_have(site, "test.example.org", "TXT", '"hello"')
+    assert not daemon.log.find("warning|error|cannot")
+
+    export = re.search('"(ddns-muxctl .* export kea)"',
+                       guide.path("README").read_text())[1]
+    site.kea.write(D2_CONF, account.run(terminal + export))
+    site.kea.start(D2)
+    assert site.lease(name="a.example.org.") == "ADD_SUCCEEDED"
+    assert_servers_have(site, "a.example.org", "A", "192.0.2.101")
+    assert not holds(site.host("pdns-1"), "_ddns-mux.example.org", "TXT")
+
+    sync = guide.figure("README 0", "sync_zones")
+    account.run(f"{terminal} cat >>mux.conf <<'END'\n{sync}END")
+    daemon.send_signal(signal.SIGHUP)
+    daemon.log.wait("reload: sync_zones", LIMIT)
+    assert site.lease(name="b.example.org.") == "ADD_SUCCEEDED"
+    assert_servers_have(site, "b.example.org", "A", "192.0.2.102")
+    site.host("pdns-2").stop("pdns")
+    assert site.lease(name="c.example.org.") == "ADD_SUCCEEDED"
+    site.host("pdns-2").start("pdns")
+    assert_servers_have(site, "c.example.org", "A", "192.0.2.103")
+    site.host("pdns-1").run("pdnsutil add-record example.org d A 192.0.2.4 && "
+                            "pdnsutil increase-serial example.org")
+    assert_servers_have(site, "d.example.org", "A", "192.0.2.4")
+
+
+@pytest.mark.core
+def test_readme_is_short():
+    assert guide.path("README").read_text().count("\n") <= README_LINES_MAX
+
+
+# README's configuration, on a host without namespaces
 
 
 class Trial:
@@ -44,19 +135,21 @@ class Trial:
         subprocess.run(["install", mux.BINARY, mux.CTL, daemon.directory],
                        check=True)
         daemon.binary = daemon.directory / "ddns-mux"
-        for name in KEA_KEY, *SERVER_KEYS:
+        for name in KEA_KEY, *SERVERS:
             self.shell(f"ddns-muxctl genkey --write {name}")
         self.port = free_port()
         self.servers = [
             stack.enter_context(PowerDNS(tmp_path / name, [self.key(name)]))
-            for name in SERVER_KEYS]
-        text = CONFIGURATION + mux.settings_text(dict(
+            for name in SERVERS]
+        text = re.sub("state_dir = .*\n", "", CONFIGURATION)
+        text += mux.settings_text(dict(
+            listen_tcp=f"{HOST}:{self.port}",
             state_dir=str(daemon.directory),
             control_socket=str(daemon.directory / "control.sock")))
         for old, new in (("127.0.0.1:5320", f"{HOST}:{self.port}"),
                          ("192.0.2.1", f"{HOST}:{self.servers[0].port}"),
                          ("192.0.2.2", f"{HOST}:{self.servers[1].port}"),
-                         ("example.org.", FORWARD)):
+                         ("example.org", FORWARD)):
             assert old in text
             text = text.replace(old, new)
         daemon.file.write_text(edit(text))
@@ -78,9 +171,7 @@ class Trial:
         return Key(f"{name}.", base64.b64decode(secret))
 
     def add(self, record):
-        """Adds a record if its name is free, as leases_only demands."""
-        return send_update(self.port, self.key(KEA_KEY),
-                           [f"nxdomain {record.split()[0]}", f"add {record}"])
+        return send_update(self.port, self.key(KEA_KEY), [f"add {record}"])
 
 
 @pytest.mark.core
@@ -101,8 +192,8 @@ def test_example_works_without_root(stack, tmp_path, setting, rcode_in_outage):
 
 @pytest.mark.core
 def test_names_and_zones_are_optional(stack, tmp_path):
-    trial = Trial(stack, tmp_path, lambda text: re.sub(
-        r'name = \S+ (?=address)|zones = .*?;', "", text))
+    trial = Trial(stack, tmp_path,
+                  lambda text: re.sub("zones = .*?;", "", text))
     assert "use --zone" in trial.shell("ddns-muxctl probe", 1)
     assert trial.shell(f"ddns-muxctl probe --zone {FORWARD}").count(": OK") == 2
     assert trial.shell(f"ddns-muxctl probe --zone other --zone {FORWARD}",
@@ -125,16 +216,6 @@ def test_init_names_a_missing_directory(stack, tmp_path):
     init = "ddns-muxctl -f new/conf init --zone example.org one=192.0.2.1"
     assert "is missing; create it with mode 755" in trial.shell(init, 3)
     trial.shell(f"mkdir -m 755 new; {init}")
-
-
-@pytest.mark.core
-def test_readme_shows_the_file_that_init_writes(stack, tmp_path):
-    def words(text):
-        return re.sub("#.*", "", text).split()
-    trial = Trial(stack, tmp_path, str)
-    init, = guide.section("README 1")[0].commands
-    trial.shell("mkdir new; " + init.script.replace("init", "-f new/conf init"))
-    assert words(trial.shell("cat new/conf")) == words(WITH_SYNC)
 
 
 # As a service
@@ -165,14 +246,14 @@ def run_in_foreground(kea):
 
 
 def obtain_lease(site):
-    client, *checks = guide.section("README 5")[0].commands
+    client, *checks = guide.section("QUICKSTART 5")[0].commands
     try:
-        site.command(client, "README 5")
+        site.command(client, "QUICKSTART 5")
         wait_for(lambda: all(
             holds(site.host(name), "100.2.0.192.in-addr.arpa", "PTR")
             for name in ("pdns-1", "pdns-2")), "the lease is not in DNS", LIMIT)
         for check in checks:
-            site.command(check, "README 5")
+            site.command(check, "QUICKSTART 5")
     finally:
         site.host("laptop").run("dhcpcd -4 --exit eth0")
 
@@ -190,13 +271,31 @@ def run_every_command(kea):
     kea.run("ddns-muxctl unmark example.org --yes")
 
 
-def change_control_socket(kea):
-    kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "/run/ddns-mux/s";')
+def turn_off_sync(site):
+    """Deletes the settings that step 1 names. Returns the configuration."""
+    note = re.search(r"(?s)For a plain fan-out, now delete (.*?)\.\n",
+                     guide.path("QUICKSTART").read_text())[1]
+    settings = "|".join(re.findall(r"`(\w+)`", note))
+    site.edit(MUX_CONF, lambda old: re.sub(f"({settings}) = .*?;", "", old))
+    return site.kea.run(f"cat {MUX_CONF}")
+
+
+def check_differences_are_found(site):
+    """Only "compare" finds them, as step 3 says."""
+    site.update_directly(site.host("pdns-2"), "add odd.example.org 60 TXT a")
+    site.kea.run("ddns-muxctl wait --timeout 60")
+    done = site.kea.shell("ddns-muxctl compare")
+    assert done.returncode == 1 and "odd.example.org." in done.stdout
+    site.update_directly(site.host("pdns-2"), "delete odd.example.org")
+
+
+def change_control_socket(kea, configuration):
+    kea.write(MUX_CONF, configuration + 'control_socket = "/run/ddns-mux/s";')
     kea.restart("ddns-mux")
     kea.run("ddns-muxctl ping && service ddns-mux reload")
     kea.write(MUX_CONF, "typo")
     assert kea.shell("ddns-muxctl reload").stdout.endswith("syntax error\n")
-    kea.write(MUX_CONF, CONFIGURATION + 'control_socket = "";')
+    kea.write(MUX_CONF, configuration + 'control_socket = "";')
     kea.restart("ddns-mux")
     assert "control_socket is turned off" in kea.shell("ddns-muxctl").stdout
     assert "see the log" in kea.shell("ddns-muxctl lookup three").stdout
@@ -214,32 +313,34 @@ def test_example_works_as_a_service(stack, origin):
     kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
     if origin == "source":
         kea.systemd.install_from_source(
-            guide.figure("README 0", "make install"))
-        kea.run("test -f /usr/local/share/doc/ddns-mux/INSTALL.md")
+            guide.figure("INSTALL 1", "make install"))
+        kea.run("test -f /usr/local/share/doc/ddns-mux/QUICKSTART.md")
         # With this file, demo.sh and check.sh would refuse to build.
         kea.run("test ! -e /usr/src/ddns-mux/config.status")
     else:
         kea.systemd.install()
-    site.follow("README 1")
-    kea.write(MUX_CONF, CONFIGURATION)
+    site.follow("QUICKSTART 1")
+    configuration = turn_off_sync(site)
     run_in_foreground(kea)
     for step in 2, 3, 4:
-        site.follow(f"README {step}", merged_into_kea)
+        site.follow(f"QUICKSTART {step}", merged_into_kea)
     obtain_lease(site)
     check_site(site, fan_out="all")
-    site.follow("README 6")
+    site.follow("QUICKSTART 6")
     kea.run("systemctl start ddns-mux-repair")
     run_every_command(kea)
     site.host("pdns-2").stop("pdns")
     assert "A 192.0.2.100" in kea.shell("ddns-muxctl lookup laptop").stdout
-    change_control_socket(kea)
+    change_control_socket(kea, configuration)
 
 
 @follows(fan_out="any")
 def test_plain_fan_out_with_any_continues_in_an_outage(empty_site):
     site = empty_site
-    site.follow("README 1")
-    site.kea.write(MUX_CONF, CONFIGURATION + 'require_confirmation = "any";')
+    site.follow("QUICKSTART 1")
+    site.kea.write(MUX_CONF,
+                   turn_off_sync(site) + 'require_confirmation = "any";')
     site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
     for step in 2, 3, 4:
-        site.follow(f"README {step}", merged_into_kea)
+        site.follow(f"QUICKSTART {step}", merged_into_kea)
+    check_differences_are_found(site)

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""README's site under a real systemd, from the package to its removal: it heals
-by itself, and raises an alert if it cannot."""
+"""The quick start under a real systemd, from the package to its removal: it
+heals by itself, and raises an alert if it cannot."""
 import re
 
 import pytest
@@ -28,7 +28,7 @@ def follow_readme(site):
     """The leases are short, and the timer also elapses every few seconds."""
     quick_start(site, re.sub(r'("valid-lifetime":) \d+', rf"\1 {LEASE_S}",
                              packaged_dhcp(site)))
-    site.follow("README 6")
+    site.follow("QUICKSTART 6")
     assert " *:00/15:00 " in site.kea.systemd.show("TimersCalendar", TIMER)
     site.kea.systemd.override(
         TIMER, f"[Timer]\nOnCalendar=*:*:0/{TIMER_S}\nAccuracySec=1s\n")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: ISC
-"""At README's site, the status tells when hosts stop getting their names
+"""After the quick start, the status tells when hosts stop getting their names
 (doc/MONITORING.md 1), and stays OK after harmless events."""
 import contextlib
 import functools
@@ -140,7 +140,7 @@ def set_up_site(site):
     """The site has more hosts than each fault affects."""
     site.packaged_d2 = site.kea.run(f"cat {D2_CONF}")
     quick_start(site, packaged_dhcp(site))
-    site.follow("README 6")
+    site.follow("QUICKSTART 6")
     site.follow("MONITORING 4", with_settings)
     site.edit(MUX_CONF, lambda old: old.replace("= 2400;", f"= {OVERDUE_S};"))
     site.kea.run("ddns-muxctl reload")

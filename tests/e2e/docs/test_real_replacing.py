@@ -260,7 +260,8 @@ def test_empty_server_denies_names_until_it_is_filled(empty_site):
         resolver.check()
         install_powerdns(site, "pdns-2")
         wait_for(lambda: resolver.denied, "no name is denied", LIMIT)
-    site.do(guide.renamed(guide.section("README 2")[0], **{"pdns-1": "pdns-2"}))
+    site.do(guide.renamed(guide.section("QUICKSTART 2")[0],
+                          **{"pdns-1": "pdns-2"}))
     site.wait_log("target pdns-2: new or empty")
     eventually(lambda: answers(server, STATIC), STATIC)
 

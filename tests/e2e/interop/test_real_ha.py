@@ -87,7 +87,7 @@ def d2_settings():
 
 def dhcp_configuration(name):
     """Returns kea-dhcp4.conf of doc/HA.md 1.2, for the named host."""
-    text = merged_into_kea(EXISTING_DHCP, guide.section("README 4")[1].text)
+    text = merged_into_kea(EXISTING_DHCP, guide.section("QUICKSTART 4")[1].text)
     text = with_other_hooks(text, guide.section("HA 1.2")[0].text)
     return with_local_hooks(text).replace('"this-server-name": "kea"',
                                           f'"this-server-name": "{name}"')

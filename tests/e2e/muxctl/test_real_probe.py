@@ -438,8 +438,8 @@ def test_probe_warns_of_a_partly_signed_zone(empty_site, names):
     for host in signed, unsigned:
         host.write("/etc/powerdns/pdns.d/dnssec.conf", "gsqlite3-dnssec=yes\n")
     signed.run("pdnsutil secure-zone example.org")
-    site.follow("README 1")
-    site.follow("README 2")
+    site.follow("QUICKSTART 1")
+    site.follow("QUICKSTART 2")
     assert re.findall(r"(\S+): OK.*signed on (\S+), but not on (\S+);",
                       site.kea.run("ddns-muxctl probe")) == [
                           ("example.org.", *names)]

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """Only a new server has the name plotter, which is therefore pinned there
-(doc/design/SYNC.md 2, rule 8). The settings are README's."""
+(doc/design/SYNC.md 2, rule 8). The settings are those of the quick start."""
 import pytest
 
 from harness.real import FORWARD

@@ -230,7 +230,7 @@ def test_plain_installation_from_source_works(stack, targets):
         return host.run("sh", "-ec", script)
     host = stack.enter_context(systemd_host.boot())
     host.install_from_source(re.sub(r" --\w+dir=\S+", "",
-                                    guide.figure("README 0", "make install")))
+                                    guide.figure("INSTALL 1", "make install")))
     shell("ddns-muxctl init --zone example.org one=192.0.2.1; ddns-mux -n")
     host.path("/usr/local/etc/ddns-mux/ddns-mux.conf").write_text(re.sub(
         r'(user|control_socket|state_dir) = "";', "",

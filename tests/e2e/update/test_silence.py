@@ -22,7 +22,7 @@ from harness.wire.kea_updates import REVERSE
 pytestmark = pytest.mark.protocol
 BRANCH = "other.test"  # with three workers, another one than FORWARD's has it
 REVERSE6 = "8.b.d.0.1.0.0.2.ip6.arpa"
-SITES = {"README": [ZONE, REVERSE], "branch": [ZONE, BRANCH, REVERSE]}
+SITES = {"quick-start": [ZONE, REVERSE], "branch": [ZONE, BRANCH, REVERSE]}
 SILENCE_S, SHORT_FAULT_S, LONG_FAULT_S = 55, 50, 110
 KEA_TIMEOUT_S = 4  # as exported
 STEP_S = 2  # of the clock; well below the timeout of a healthy server

@@ -16,8 +16,9 @@ from typing import NamedTuple
 
 from harness import ROOT
 
-NAMES = ("README", "EVERYDAY", "MAINTENANCE", "HA", "MONITORING", "SERVERS",
-         "CLIENTS", "FAQ", "SECURITY", "INSTALL", "ADOPTING", "LEASES")
+NAMES = ("README", "QUICKSTART", "EVERYDAY", "MAINTENANCE", "HA", "MONITORING",
+         "SERVERS", "CLIENTS", "FAQ", "SECURITY", "INSTALL", "ADOPTING",
+         "LEASES")
 PROMPT = re.compile(r"([a-z][\w-]*)# (.*)")
 HEADING = re.compile(r"(?:#+ )?(\d+(?:\.\d+)?)\. \S")
 FILE = re.compile(r"\b[Oo]n ([\w-]+)(?: and ([\w-]+))?, (in )?(/\S+):$")

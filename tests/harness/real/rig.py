@@ -22,7 +22,7 @@ from harness.real.zones import (CHILD_STATIC, STATIC, canonical, data, serial,
                                 without_metadata)
 from harness.wait import TIMEOUT_S, eventually, wait_for
 
-# README's quick start, which leaves the timeouts at their defaults.
+# doc/QUICKSTART.md, which leaves the timeouts at their defaults.
 QUICK_START = {"sync_zones": [FORWARD, REVERSE4], "client_deadline_ms": 400}
 each_mode = pytest.mark.parametrize("sync", [False, True],
                                     ids=["plain", "sync"])
@@ -241,8 +241,8 @@ class Rig:
         return daemon, *self.servers
 
     def quick_start(self, *kinds, records=STATIC, **settings):
-        """start() with README's settings, and so with the first server as the
-        source of edits."""
+        """start() with the settings of the quick start, and so with the first
+        server as the source of edits."""
         for kind in kinds:
             self.add(kind, records)
         return self.start(**{**QUICK_START, **settings},

@@ -70,10 +70,10 @@ def follow_readme(site):
     site.kea.run(f"cd {SOURCE} && {install}")
     quick_start(site, dhcp)
     check_new_lease(site, "laptop", POWERDNS)
-    _, *queries = guide.section("README 5")[0].commands
+    _, *queries = guide.section("QUICKSTART 5")[0].commands
     for query in queries:
-        site.command(query, "README 5")
-    site.follow("README 6")
+        site.command(query, "QUICKSTART 5")
+    site.follow("QUICKSTART 6")
 
 
 def reload_daemons(site):
