@@ -248,17 +248,13 @@ print_zone_reasons(FILE *out, const struct supervisor *supervisor,
 	return next;
 }
 
-/* Returns what is wrong with a target, unless a zone's reason says so, or
- * "". */
+/* Returns what is wrong with a target as a whole, or "". */
 static const char *
 target_reason(const struct supervisor *supervisor, size_t target,
     char text[HEALTH_TEXT_MAX])
 {
 	const struct generation *generation = supervisor->current;
 	const struct health *health = &supervisor->health;
-	const char *reason = health_reason(&health->targets[target], text);
-	bool is_unsynced = false;
-	size_t i;
 
 	/* Advise the probe first, because a target that cannot be read stops
 	 * all updates of a zone without a marker. */
@@ -269,17 +265,29 @@ target_reason(const struct supervisor *supervisor, size_t target,
 		    generation->conf->targets[target].name);
 		return text;
 	}
+	return health_reason(&health->targets[target], text);
+}
+
+/* Returns whether a target has a zone that is not in sync, although neither the
+ * target nor that zone has a reason. */
+static bool
+is_unsynced_without_reason(const struct supervisor *supervisor, size_t target)
+{
+	const struct generation *generation = supervisor->current;
+	char text[HEALTH_TEXT_MAX];
+	size_t i;
+
+	if (target_reason(supervisor, target, text)[0] != '\0')
+		return false;
 	for (i = 0; i < generation->nzones; i++) {
 		const struct metrics_zone *synced = &generation->zones[i];
 
 		if (synced->target == target && synced->reason[0] == '\0' &&
 		    synced->state != SYNC_IN_SYNC &&
-		    !health_awaits_first_pass(health, synced))
-			is_unsynced = true;
+		    !health_awaits_first_pass(&supervisor->health, synced))
+			return true;
 	}
-	if (reason[0] == '\0' && is_unsynced)
-		return "checking";
-	return reason;
+	return false;
 }
 
 void
@@ -301,6 +309,13 @@ table_print_reasons(FILE *out, const struct supervisor *supervisor,
 	synced = generation->zones;
 	while (synced < generation->zones + generation->nzones)
 		synced = print_zone_reasons(out, supervisor, synced, print);
+	/* These come last, because only the first reason is in the first line
+	 * of the status, and it must name the cause. */
+	for (i = 0; i < generation->conf->ntargets; i++) {
+		if (is_unsynced_without_reason(supervisor, i))
+			print_reason(out, targets[i].name, NULL, "checking",
+			    print);
+	}
 }
 
 /* Returns whether edits by hand of a zone on this target reach the others. */

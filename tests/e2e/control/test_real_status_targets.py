@@ -45,6 +45,17 @@ def test_target_that_drops_packets_is_down_after_the_timeout(rig, stack):
     rig.wait_and_compare(daemon)
 
 
+def test_first_line_names_the_server_that_is_down(rig):
+    """After a restart, the other server has nothing to be compared with."""
+    earlier, _, second = rig.quick_start("pdns", "pdns")
+    earlier.stop()
+    with second.stopped():
+        daemon = rig.daemon(**QUICK_START)
+        daemon.wait_log("target pdns-2: down")
+        eventually(lambda: "pdns-1: checking" in daemon.ctl(status=1), True)
+        assert daemon.ctl(status=1).startswith("ddns-mux is degraded: pdns-2: ")
+
+
 def test_servers_that_fail_every_update_are_critical(rig):
     """Another server responds to the queries for stamps that do not exist."""
     for server in rig.add("knot"), rig.add("knot"):
