@@ -12,7 +12,7 @@ import pytest
 
 from harness import ROOT, mux
 from harness.guides import guide
-from harness.guides.guide_site import (ADDRESSES, D2, D2_CONF, EXISTING_DHCP,
+from harness.guides.guide_site import (ADDRESSES, DHCP4_CONF, EXISTING_DHCP,
                                        MUX_CONF, SSH, GuideSite, follows, holds,
                                        merged_into_kea)
 from harness.guides.hosts import LIMIT
@@ -37,84 +37,126 @@ README_LINES_MAX = 120
 # README, word for word
 
 
-class Account:
-    """An ordinary user of a host that has the programs installed."""
+class Example:
+    """README's example on the hosts of the guides, up to its update."""
 
-    def __init__(self, host):
-        self.host = host
-        host.run("useradd --home-dir /var/tmp/bob --create-home bob && "
-                 "mount -t tmpfs -o mode=755 none /usr/local/sbin && "
-                 f"install {mux.BINARY} {mux.CTL} /usr/local/sbin")
+    def __init__(self, site, stack):
+        self.site = site
+        site.kea.run("mount -t tmpfs -o mode=755 none /usr/local/sbin && "
+                     f"install {mux.BINARY} {mux.CTL} /usr/local/sbin && "
+                     "mount -t tmpfs -o mode=755 none /home && "
+                     "{ userdel alice; useradd --create-home alice; }")
+        # This line restores the first terminal.
+        self.resume = self.run_in_new_terminal(
+            guide.figure("README 0", "genkey") +
+            'echo "PATH=$PATH; umask $(umask); cd $PWD"')
+        self.add_settings(CONFIGURATION)
+        *exports, start = guide.figure("README 0", "ddns-mux -d").splitlines()
+        for name, line in zip(SERVERS, exports, strict=True):
+            export, address, remote = SSH.fullmatch(line).groups()
+            assert address == ADDRESSES[name]
+            site.ssh(self.run(export), name, remote)
+        self.daemon = stack.enter_context(subprocess.Popen(
+            site.kea.enter(*self.login(f"{self.resume}exec {start}")),
+            stderr=subprocess.PIPE))
+        self.log = Log(self.daemon.stderr)
+        stack.callback(self.stop)
+        self.log.wait("notice: ready", LIMIT)
+        self.run_in_new_terminal(guide.figure("README 0", "nsupdate"))
 
-    def login(self, script):
-        """Returns a command that runs the script in a new terminal, with
-        Debian's PATH and umask for such a user."""
-        return ["setpriv", "--reuid=bob", "--regid=bob", "--init-groups",
+    @staticmethod
+    def login(script):
+        """Returns a command that runs the script as alice, with Debian's PATH
+        for an ordinary user, and a generous umask."""
+        return ["setpriv", "--reuid=alice", "--regid=alice", "--init-groups",
                 "--reset-env", "sh", "-ec",
                 f"PATH=/usr/bin:/bin; umask 002; cd\n{script}"]
 
+    def run_in_new_terminal(self, script):
+        return self.site.kea.run(shlex.join(self.login(script)))
+
     def run(self, script):
-        return self.host.run(shlex.join(self.login(script)))
+        return self.run_in_new_terminal(self.resume + script)
+
+    def add_settings(self, text):
+        self.run(f"cat >>mux.conf <<'END'\n{text}END")
+
+    def turn_on_sync(self):
+        self.add_settings(guide.figure("README 0", "sync_zones"))
+        self.run("ddns-muxctl -f mux.conf reload\n"
+                 "ddns-muxctl -f mux.conf wait --timeout 60")
+
+    def stop(self):
+        self.daemon.send_signal(signal.SIGINT)
+        self.log.thread.join(LIMIT)
 
 
-def start_readme_example(site, stack, account):
-    """Follows README up to the daemon. Returns its process, and a line that
-    resumes the first terminal."""
-    terminal = account.run(guide.figure("README 0", "genkey") + (
-        'echo "PATH=$PATH; umask $(umask); cd $PWD;"'))
-    account.run(f"{terminal} cat >mux.conf <<'END'\n{CONFIGURATION}END")
-    *exports, start = guide.figure("README 0", "ddns-mux -d").splitlines()
-    for name, line in zip(SERVERS, exports, strict=True):
-        export, address, remote = SSH.fullmatch(line).groups()
-        assert address == ADDRESSES[name]
-        site.ssh(account.run(terminal + export), name, remote)
-    daemon = stack.enter_context(subprocess.Popen(
-        site.kea.enter(*account.login(f"{terminal} exec {start}")),
-        stderr=subprocess.PIPE))
-    daemon.log = Log(daemon.stderr)
-    stack.callback(daemon.log.thread.join, LIMIT)
-    stack.callback(daemon.terminate)
-    daemon.log.wait("notice: ready", LIMIT)
-    return daemon, terminal
-
-
-def assert_servers_have(site, name, kind, data):
-    query = f"{name} {kind}"
+def assert_servers_have(site, query, *data):
     for server in map(site.host, SERVERS):
-        eventually(lambda s=server: answers(s, [query]), {query: [data]})
+        eventually(lambda s=server: answers(s, [query]), {query: list(data)})
 
 
 @pytest.mark.core
 def test_readme_works_for_an_ordinary_user(empty_site, stack):
-    site, account = empty_site, Account(empty_site.kea)
-    daemon, terminal = start_readme_example(site, stack, account)
-    account.run(guide.figure("README 0", "nsupdate"))
-    daemon.log.wait(guide.pattern(guide.figure("README 0", "rcode=").strip()),
-                    LIMIT)
-    assert_servers_have(site, "test.example.org", "TXT", '"hello"')
-    assert not daemon.log.find("warning|error|cannot")
+    site, example = empty_site, Example(empty_site, stack)
+    example.log.wait(guide.pattern(guide.figure("README 0", "rcode=").strip()),
+                     LIMIT)
+    assert_servers_have(site, "test.example.org TXT", '"hello"')
+    assert_servers_have(site, "_ddns-mux.example.org TXT")
+    assert not example.log.find("warning|error|cannot")
+    compare = re.search('"(ddns-muxctl .* compare)"',
+                        guide.path("README").read_text())[1]
+    assert example.run(compare) == ""
 
-    export = re.search('"(ddns-muxctl .* export kea)"',
-                       guide.path("README").read_text())[1]
-    site.kea.write(D2_CONF, account.run(terminal + export))
-    site.kea.start(D2)
-    assert site.lease(name="a.example.org.") == "ADD_SUCCEEDED"
-    assert_servers_have(site, "a.example.org", "A", "192.0.2.101")
-    assert not holds(site.host("pdns-1"), "_ddns-mux.example.org", "TXT")
-
-    sync = guide.figure("README 0", "sync_zones")
-    account.run(f"{terminal} cat >>mux.conf <<'END'\n{sync}END")
-    daemon.send_signal(signal.SIGHUP)
-    daemon.log.wait("reload: sync_zones", LIMIT)
-    assert site.lease(name="b.example.org.") == "ADD_SUCCEEDED"
-    assert_servers_have(site, "b.example.org", "A", "192.0.2.102")
+    example.turn_on_sync()
     site.host("pdns-2").stop("pdns")
-    assert site.lease(name="c.example.org.") == "ADD_SUCCEEDED"
+    example.run_in_new_terminal(
+        guide.figure("README 0", "nsupdate").replace("test.", "missed."))
     site.host("pdns-2").start("pdns")
-    assert_servers_have(site, "c.example.org", "A", "192.0.2.103")
-    site.host("pdns-1").run("pdnsutil add-record example.org d A 192.0.2.4 && "
+    assert_servers_have(site, "missed.example.org TXT", '"hello"')
+    site.host("pdns-1").run("pdnsutil add-record example.org pc A 192.0.2.4 && "
                             "pdnsutil increase-serial example.org")
-    assert_servers_have(site, "d.example.org", "A", "192.0.2.4")
+    assert_servers_have(site, "pc.example.org A", "192.0.2.4")
+
+
+@follows("INSTALL 6.1", fan_out="all")
+def test_example_becomes_a_service_for_kea(empty_site, stack):
+    site, example = empty_site, Example(empty_site, stack)
+    example.stop()
+    example.run("sed -i /state_dir/d mux.conf")
+    site.follow("INSTALL 6.1")
+    site.kea.write(DHCP4_CONF, EXISTING_DHCP)
+    site.follow("QUICKSTART 4", merged_into_kea)
+    obtain_lease(site)
+    site.follow("QUICKSTART 6")
+
+
+@pytest.mark.parametrize("has_tried_sync", [False, True])
+@follows("INSTALL 6.2")
+def test_removed_example_leaves_nothing_for_the_quick_start(
+        empty_site, stack, has_tried_sync):
+    """With the example's bookkeeping records, sync would take a record that
+    only pdns-2 has for an edit to undo."""
+    site, example = empty_site, Example(empty_site, stack)
+    if has_tried_sync:
+        example.turn_on_sync()
+    example.stop()
+    site.kea.run("cp ~alice/mux/pdns-?.key .")
+    site.follow("INSTALL 6.2")
+    assert_servers_have(site, "test.example.org TXT")
+    for name in SERVERS:
+        assert "XFR size" not in site.kea.shell(
+            f"dig -k {name}.key @{ADDRESSES[name]} example.org AXFR").stdout
+
+    site.host("pdns-2").run("pdnsutil add-record example.org pc A 192.0.2.4")
+    site.follow("QUICKSTART 1")
+    site.follow("QUICKSTART 2")
+    with pytest.raises(AssertionError, match="conflict"):
+        site.follow("QUICKSTART 3")
+    site.kea.run("ddns-muxctl sync example.org --from pdns-2 --yes")
+    assert_servers_have(site, "pc.example.org A", "192.0.2.4")
+    site.kea.write(DHCP4_CONF, EXISTING_DHCP)
+    site.follow("QUICKSTART 4", merged_into_kea)
 
 
 @pytest.mark.core
@@ -310,7 +352,7 @@ def test_example_works_as_a_service(stack, origin):
     kea = site.hosts["kea"] = stack.enter_context(
         BootedHost(site.network, "kea", ADDRESSES["kea"]))
     kea.boot(stack)
-    kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    kea.write(DHCP4_CONF, EXISTING_DHCP)
     if origin == "source":
         kea.systemd.install_from_source(
             guide.figure("INSTALL 1", "make install"))
@@ -340,7 +382,7 @@ def test_plain_fan_out_with_any_continues_in_an_outage(empty_site):
     site.follow("QUICKSTART 1")
     site.kea.write(MUX_CONF,
                    turn_off_sync(site) + 'require_confirmation = "any";')
-    site.kea.write("/etc/kea/kea-dhcp4.conf", EXISTING_DHCP)
+    site.kea.write(DHCP4_CONF, EXISTING_DHCP)
     for step in 2, 3, 4:
         site.follow(f"QUICKSTART {step}", merged_into_kea)
     check_differences_are_found(site)
