@@ -30,6 +30,13 @@ def report(daemon, has_succeeded, text):
         assert read_response(peer) == b"0\n"
 
 
+def set_clock(daemon, shim, offset_s):
+    """First waits for the targets' responses, because a probe that is in flight
+    during the step would time out."""
+    daemon.ctl("wait")
+    shim.mono_s = offset_s
+
+
 def assert_overdue(daemon, is_overdue):
     """Compares the forms of the status, and returns its text."""
     text = daemon.ctl(status=int(is_overdue))
@@ -52,11 +59,11 @@ def test_two_failed_repairs_degrade_until_one_succeeds(monitored, shim):
     daemon, *_ = monitored()
     assert "\nleases     no repair since" in assert_overdue(daemon, False)
     for _ in range(2):
-        shim.mono_s += INTERVAL_S
+        set_clock(daemon, shim, shim.mono_s + INTERVAL_S)
         report(daemon, False, CAUSE.encode())
         assert re.search(rf"\nleases +repair FAILED \d+ \w+ ago: {CAUSE}\n",
                          assert_overdue(daemon, False))
-    shim.mono_s = LIMIT_S
+    set_clock(daemon, shim, LIMIT_S)
     first, *others = assert_overdue(daemon, True).splitlines()
     assert first == ("ddns-mux is degraded: the repair from Kea's leases "
                      f"fails: {CAUSE}")
@@ -71,7 +78,7 @@ def test_two_failed_repairs_degrade_until_one_succeeds(monitored, shim):
 def test_result_has_no_effect_without_the_setting(monitored, shim):
     daemon, *targets = monitored(leases_overdue_s=0)
     assert "leases" not in daemon.ctl()
-    shim.mono_s = 2 * LIMIT_S
+    set_clock(daemon, shim, 2 * LIMIT_S)
     report(daemon, False, CAUSE.encode())
     assert CAUSE in assert_overdue(daemon, False)
     # As in the quick start, the first run can be 15 minutes after the reload.
@@ -83,7 +90,7 @@ def test_result_has_no_effect_without_the_setting(monitored, shim):
 def test_reload_does_not_clear_the_alarm(monitored, shim):
     daemon, *_ = monitored()
     report(daemon, True, TOTALS.encode())
-    shim.mono_s = LIMIT_S
+    set_clock(daemon, shim, LIMIT_S)
     assert assert_overdue(daemon, True).startswith(NOT_RUNNING)
     daemon.ctl("reload")
     text = assert_overdue(daemon, True)
@@ -94,8 +101,8 @@ def test_reload_does_not_clear_the_alarm(monitored, shim):
 
 def test_fault_of_a_target_is_the_first_reason(monitored, shim):
     daemon, *_ = monitored(require_confirmation="available")
+    set_clock(daemon, shim, LIMIT_S)
     daemon.ctl("disable", "two")
-    shim.mono_s = LIMIT_S
     text = assert_overdue(daemon, True)
     assert text.startswith("ddns-mux is degraded: two: disabled; ")
     assert "\nreason     no repair" in text
@@ -104,7 +111,7 @@ def test_fault_of_a_target_is_the_first_reason(monitored, shim):
 def test_result_is_shown_as_printable_text(monitored, shim, tmp_path):
     page = tmp_path / "index.html"
     daemon, *_ = monitored(status_page=str(page))
-    shim.mono_s = LIMIT_S
+    set_clock(daemon, shim, LIMIT_S)
     text = b'\x1b[2J\x9b\nstate      OK\n<script>"%n\\'
     report(daemon, False, text.ljust(REQUEST_SIZE - 1, b"x"))
     shown = '?[2J??state      OK?<script>"%n\\'.ljust(REQUEST_SIZE - 2, "x")
@@ -113,7 +120,7 @@ def test_result_is_shown_as_printable_text(monitored, shim, tmp_path):
     assert re.findall("(?m)^state.*", output) == ["state      degraded"]
     repair = ctl_json(daemon, "status", status=1)["leases_repair"]
     assert repair["result"] == shown
-    shim.mono_s += INTERVAL_S  # the page is due
+    set_clock(daemon, shim, shim.mono_s + INTERVAL_S)  # the page is due
     wait_for(lambda: "&#60;script&#62;" in page.read_text(), "not on the page")
     assert "<title>degraded" in page.read_text()
     assert "OK?<script>" not in page.read_text()
@@ -136,7 +143,7 @@ def test_repairs_that_hang_use_one_connection(monitored, shim, stack):
         peer.sendall(BEGIN + b"\1")
         assert previous is None or read_response(previous) == b""
         previous = peer
-    shim.mono_s = LIMIT_S
+    set_clock(daemon, shim, LIMIT_S)
     assert assert_overdue(daemon, True).startswith(NOT_RUNNING)
     peer.sendall(encode_result(True, b"late")[1:])
     assert read_response(peer) == b"0\n"
