@@ -9,9 +9,10 @@ SET_UP_SECTIONS = {"pdns": "SERVERS 1.1", "bind": "SERVERS 2.1",
 
 
 def one_more_target(old, part):
-    end = " );\n"
-    assert old.endswith(end)
-    return old[:-len(end)] + ",\n" + part.rstrip() + end
+    """Appends to the file's last list, which other settings may follow."""
+    before, end, after = old.rpartition(" );\n")
+    assert end
+    return before + ",\n" + part.rstrip() + end + after
 
 
 def moved(block, example, name):
