@@ -45,6 +45,7 @@ def test_target_that_drops_packets_is_down_after_the_timeout(rig, stack):
     rig.wait_and_compare(daemon)
 
 
+@pytest.mark.core
 def test_first_line_names_the_server_that_is_down(rig):
     """After a restart, the other server has nothing to be compared with."""
     earlier, _, second = rig.quick_start("pdns", "pdns")

@@ -133,7 +133,8 @@ def test_example_becomes_a_service_for_kea(empty_site, stack):
     site.follow("QUICKSTART 6")
 
 
-@pytest.mark.parametrize("has_tried_sync", [False, True])
+@pytest.mark.parametrize("has_tried_sync", [
+    False, pytest.param(True, marks=pytest.mark.core)])
 @follows("INSTALL 6.2")
 def test_removed_example_leaves_nothing_for_the_quick_start(
         empty_site, stack, has_tried_sync):
