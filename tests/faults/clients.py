@@ -211,6 +211,7 @@ class D2(AsyncClient):
                 break
 
     async def remove(self, lease):
+        """Kea up to 3.3.0 stops after YXRRSET, and so sends less."""
         for step in (*forward_remove(self.mode, lease),
                      reverse_remove(self.mode, lease)):
             if await self.exchange(step) not in (NOERROR, NXRRSET, YXRRSET):

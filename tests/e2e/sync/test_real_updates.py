@@ -92,7 +92,7 @@ def test_empty_target_causes_no_deletion(rig, case):
     daemon.links[empty].transfer_gate.clear()
     daemon.reload()
     lines, rcode = NO_CHANGE[case]
-    assert daemon.send(*lines) == rcode
+    daemon.update(*lines, rcode=rcode)
     daemon.links[empty].transfer_gate.set()
     rig.wait_and_compare(daemon)
 

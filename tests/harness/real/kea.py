@@ -57,6 +57,11 @@ def kea_version():
     return tuple(map(int, version.split(b".")[:2]))
 
 
+def conflict_modes():
+    """Those that the installed Kea has."""
+    return CONFLICT_MODES if kea_version() >= (2, 6) else CONFLICT_MODES[:2]
+
+
 def kea_reads_secret_files():
     return kea_version() >= (2, 6)
 
@@ -82,6 +87,7 @@ class KeaD2(Server):
 
     RESULT = re.compile(r"DHCP_DDNS_((?:ADD|REMOVE)_(?:SUCCEEDED|FAILED))"
                         r" DHCP_DDNS Request ID ([0-9A-F]+)")
+    DEBUG_LEVEL = 0
 
     def __init__(self, directory, key, dns_port, timeout_ms=20000,
                  dns_host=HOST, digest_bits=0, entries=1):
@@ -120,7 +126,7 @@ class KeaD2(Server):
             **self.domains(),
             "loggers": [{
                 "name": "kea-dhcp-ddns", "severity": "DEBUG",
-                "debuglevel": 0,
+                "debuglevel": self.DEBUG_LEVEL,
                 "output_options": [
                     {"output": "stdout",
                      "pattern": "%D{%H:%M:%S.%q} %-5p %m\n"}]}],

@@ -59,7 +59,7 @@ INTERNAL = 'wiki A 10.0.0.1\nwiki TXT "internal"\n'
 NO_CHANGE = {
     "check": (["yxrrset www A"], "NOERROR"),
     "foreign-release": (["nxrrset www A", "nxrrset www AAAA",
-                         *release("www", "non-owner")], "NXRRSET"),
+                         *release("www", "non-owner")], "YXRRSET"),
     "foreign-claim": (claim("www", "non-owner"), "YXDOMAIN"),
     "absent-value": (["delete www A 192.0.2.99"], "NOERROR"),
     "present-value": (["add www 3600 A 192.0.2.80"], "NOERROR"),
