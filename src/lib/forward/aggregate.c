@@ -18,7 +18,13 @@ static const uint8_t precedence[][5] = {
     [KIND_REPLACE] = {RCODE_NXRRSET, RCODE_NXDOMAIN, UNLISTED, RCODE_NOERROR,
 	LIST_END},
     [KIND_REMOVE_ADDRESS] = {RCODE_NOERROR, RCODE_NXRRSET, UNLISTED, LIST_END},
-    [KIND_REMOVE_NAME] = {RCODE_NOERROR, RCODE_NXRRSET, RCODE_YXRRSET, UNLISTED,
+    /*
+     * Let Kea go on to the PTR record only if some target has deleted the name,
+     * or none has an address there. Suppose that only A has a static name: B's
+     * NXRRSET would make Kea delete its PTR record.
+     * Test: test_static_name_on_one_server_keeps_its_ptr_record.
+     */
+    [KIND_REMOVE_NAME] = {RCODE_NOERROR, RCODE_YXRRSET, RCODE_NXRRSET, UNLISTED,
 	LIST_END},
     [KIND_OTHER] = {UNLISTED, RCODE_NOERROR, LIST_END},
 };

@@ -43,7 +43,8 @@ target_set aggregate_in_class(const struct outcome outcomes[CONF_TARGETS_MAX],
 /*
  * Selects an RCODE among the outcomes of these targets, none of which may be
  * PENDING or FAILED. Prefers the RCODE that makes an RFC 4703 client's next
- * step bring the targets into sync. Returns SERVFAIL if none qualifies.
+ * step bring the targets into sync, unless that step could delete a static
+ * record. Returns SERVFAIL if none qualifies.
  */
 enum rcode aggregate_rcode(enum update_kind kind,
     const struct outcome outcomes[CONF_TARGETS_MAX], target_set targets);

@@ -229,6 +229,28 @@ def test_kea_cannot_tell_us_from_one_server(rig, kind, setup):
         assert records_of(server) == records
 
 
+# Servers that differ
+
+
+@pytest.mark.parametrize("mode", ["check-with-dhcid",
+                                  "check-exists-with-dhcid"])
+@pytest.mark.parametrize("having", [0, 1])
+def test_static_name_on_one_server_keeps_its_ptr_record(rig, having, mode):
+    """In a plain fan-out, the operator has added nas to only one server. The
+    other server's answer must not make Kea go on to the reverse name."""
+    if mode not in conflict_modes():
+        pytest.skip("this conflict mode needs Kea 2.6")
+    server = [rig.add(kind) for kind in ("pdns", "bind")][having]
+    server.edit("add nas 600 A 192.0.2.100")
+    server.edit(f"add 100 600 PTR nas.{FORWARD}", zone=REVERSE4)
+    daemon = rig.default_daemon(keys=[KEA_KEY])
+    kea = rig.stack.enter_context(
+        KeaD2(rig.directory / "d2", KEA_KEY, daemon.udp[1]))
+    kea.mode = mode
+    with rig.unchanged(all_data):
+        kea.remove(CLIENT, f"nas.{FORWARD}", "192.0.2.100")
+
+
 # With Kea's DHCP servers
 
 

@@ -59,7 +59,7 @@ static const struct {
     {KIND_ADD, "6/378/0"},
     {KIND_REPLACE, "8/3/67/0"},
     {KIND_REMOVE_ADDRESS, "0/8/367"},
-    {KIND_REMOVE_NAME, "0/8/7/36"},
+    {KIND_REMOVE_NAME, "0/7/8/36"},
     {KIND_OTHER, "3678/0"},
 };
 

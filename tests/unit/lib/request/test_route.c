@@ -47,8 +47,9 @@ static const struct {
 	KIND_REPLACE},
     {"check exists: remove 1", HEAD("0001", "0001") DHCID_ANY DEL_ADDR,
 	KIND_REMOVE_ADDRESS},
+    /* Its NOERROR does not show that the name was a lease's. */
     {"check exists: remove 2", HEAD("0002", "0001") NO_A NO_AAAA DEL_DHCID,
-	KIND_REMOVE_NAME},
+	KIND_OTHER},
     {"ISC dhcpd: remove 2",
 	HEAD("0002", "0001") NO_A NO_AAAA OWNER
 	"003100fe 00000000 000400010100",
