@@ -310,6 +310,35 @@ def test_incomplete_dump_loses_nothing(empty_site, name, working):
     assert answers(site.host(name), expected) == expected
 
 
+@follows()
+def test_stopped_knot_gets_its_own_dump_a_day_later(empty_site):
+    """Knot is the edit source. Its journal has a later change of the marker,
+    as from the daily checkpoint, and its zone file has been damaged."""
+    site, steps = empty_site, ServerSteps("ns1", "knot")
+    KnotSigning(site).adopt()
+    site.undone.clear()  # the steps of signing
+    add_static_names(site, "ns1")
+    for block in steps.dump("ns1", "knot"):
+        site.do(block)
+    for source in "ns2", "ns1":
+        site.edit(MUX_CONF, lambda old, source=source: with_settings(
+            old, f'sync_edits_from = "{source}";'))
+        site.kea.run("ddns-muxctl reload")
+        compare(site)
+    site.host("ns1").stop("knot")
+    site.edit("/var/lib/knot/example.org.zone",
+              lambda old: re.sub(r"(?m)^static-1\..*", "", old), "ns1")
+    for command in steps.load.commands:
+        site.do(steps.load._replace(commands=[command]))
+        # A slow operator gives the daemon time to copy whatever Knot serves.
+        site.kea.shell("ddns-muxctl wait --timeout 3")
+    site.do(steps.reload)
+    for host in map(site.host, ("ns1", "ns2")):
+        assert answers(host, STATIC) == STATIC
+    marker, = answers(site.host("ns1"), ["_ddns-mux.example.org. TXT"]).values()
+    assert len(marker) == 1
+
+
 def test_edit_in_a_dump_survives_an_older_backup(empty_site):
     """The edit never differs between two copies, and so gets no version. The
     database's backup has the right to edit."""

@@ -225,7 +225,10 @@ class Host(Namespace):
             process.log.wait(re.escape(service.ready), LIMIT)
 
     def stop(self, name):
-        process = self.running.pop(name)
+        """Like service(8), accepts a service that is stopped already."""
+        process = self.running.pop(name, None)
+        if process is None:
+            return
         process.terminate()
         try:
             process.wait(LIMIT)
@@ -235,8 +238,7 @@ class Host(Namespace):
         process.log.thread.join(LIMIT)
 
     def restart(self, name, **environment):
-        if name in self.running:
-            self.stop(name)
+        self.stop(name)
         self.start(name, **environment)
 
     def enable(self, *arguments):
