@@ -310,11 +310,8 @@ describe_absent(const struct host *host, const struct conf *conf,
 	else if (find_undone(host) == NULL)
 		sbuf_addf(text,
 		    ", and ddns-mux knows of no failed update of it%s; run "
-		    "\"ddns-muxctl leases\", and see Kea's log%s",
-		    has_changed ? " since its last change" : "",
-		    has_changed ? ". If Kea has added it, a Lua policy in "
-				  "PowerDNS may have dropped the records"
-				: "");
+		    "\"ddns-muxctl leases\", and see Kea's log",
+		    has_changed ? " since its last change" : "");
 	return HOST_UNKNOWN;
 }
 

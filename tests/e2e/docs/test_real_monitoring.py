@@ -96,17 +96,25 @@ def suffix_is_lost(site):
 @contextlib.contextmanager
 def policy_drops_a_host(site):
     """Kea is not at fault, and the updates succeed."""
+    def install_policy(server, rule=""):
+        server.write("/run/policy.lua", (
+            f"function updatepolicy(input)\n{rule}return not "
+            "input:getQName():toString():find('^after%-policy') end"))
+        server.restart("pdns")
     servers = [site.host(name) for name in ("pdns-1", "pdns-2")]
     for server in servers:
-        server.write("/run/policy.lua", "function updatepolicy(r) return not "
-                     "r:getQName():toString():find('^after%-policy') end")
         server.write(POLICY, "lua-dnsupdate-policy-script=/run/policy.lua\n")
-        server.restart("pdns")
+        install_policy(server)
     compare(site)
     yield 'run "ddns-muxctl lookup after-policy.example.org."'
-    assert "Lua policy" in site.kea.shell(
-        "ddns-muxctl lookup after-policy.example.org.").stdout
+    assert re.search("Lua policy .* doc/ADOPTING.md 3.1", guide.explained(
+        site.kea.shell("ddns-muxctl lookup after-policy.example.org.").stdout))
     for server in servers:
+        install_policy(server, guide.figure("ADOPTING 3.1", "getTsigName")
+                       .replace("ns1", server.name))
+    compare(site)
+    site.kea.run("ddns-muxctl leases --repair --yes")
+    for server in servers:  # the rule would forbid the zones of later faults
         server.run(f"rm {POLICY}")
         server.restart("pdns")
     compare(site)
