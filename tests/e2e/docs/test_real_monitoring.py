@@ -9,11 +9,11 @@ import re
 import pytest
 
 from harness.guides import guide
-from harness.guides.guide_site import (D2, D2_CONF, DHCP4, DHCP4_CONF, HOOKS,
-                                       MUX_CONF, compare, export_kea, form_pair,
-                                       holds, new_host, packaged_dhcp,
-                                       quick_start, run_cron_job,
-                                       with_settings)
+from harness.guides.guide_site import (D2, D2_CONF, DHCP4, DHCP4_CONF, DHCP6,
+                                       HOOKS, MUX_CONF, add_dhcp6, add_zone,
+                                       compare, export_kea, form_pair, holds,
+                                       new_host, packaged_dhcp, quick_start,
+                                       run_cron_job, with_settings)
 from harness.guides.hosts import LIMIT
 from harness.host import needs
 from harness.real.dhcp_site import next_second
@@ -25,6 +25,10 @@ OVERDUE_S = 15  # instead of 2400; the tests start each repair themselves
 FAILS = "ddns-mux is degraded: the repair from Kea's leases fails: "
 PAGE = "/var/www/ddns-mux/index.html"
 POLICY = "/etc/powerdns/pdns.d/policy.conf"
+REPAIR_UNIT = "ddns-mux-repair.service"
+# The tests start that service far more often than the timer does.
+NO_START_LIMIT = "[Unit]\nStartLimitIntervalSec=0\n"
+USUAL_SOCKET = "/run/kea/kea4-ctrl-socket"
 SUFFIX = '"ddns-qualifying-suffix": "example.org.",'
 
 
@@ -58,11 +62,6 @@ def d2_is_stopped(site):
 def d2_has_the_packaged_file(site):
     with changed(site, D2_CONF, lambda old: site.packaged_d2, D2):
         yield "kea-dhcp-ddns.conf has example.org."
-
-
-def add_zone(site, zone):
-    for block in guide.section("EVERYDAY 5"):
-        site.do(guide.renamed(block, **{"example.com": zone}), with_settings)
 
 
 @contextlib.contextmanager
@@ -200,8 +199,20 @@ def check_faults(site, job, names):
     assert_one_repair_suffices(site, job)
 
 
-def cron_job(site):
-    return functools.partial(run_cron_job, site, *guide.section("LEASES 3"))
+def cron_job(site, socket=""):
+    """The job of LEASES 3, which returns its log. It may name Kea's socket."""
+    block, _ = guide.section("LEASES 3")
+    return functools.partial(run_cron_job, site, guide.renamed(
+        block, **{"--yes": f"--yes {socket}"}))
+
+
+def set_up_with_systemd(site):
+    """Returns a job that starts the service of the repair."""
+    site.kea.systemd.install()
+    set_up_site(site)
+    site.kea.run("systemctl stop ddns-mux-repair.timer")
+    site.kea.systemd.override(REPAIR_UNIT, NO_START_LIMIT)
+    return functools.partial(site.kea.shell, f"systemctl start {REPAIR_UNIT}")
 
 
 @pytest.mark.parametrize("names", [list(FAULTS)[:5], list(FAULTS)[5:]],
@@ -216,14 +227,45 @@ def test_faults_are_reported_with_cron(empty_site, names):
     ["socket"], pytest.param(list(FAULTS), marks=pytest.mark.slow)],
     ids=["one", "all"])
 def test_faults_are_reported_with_systemd(booted, names):
-    booted.kea.systemd.install()
-    set_up_site(booted)
-    booted.kea.run("systemctl stop ddns-mux-repair.timer")
-    # The test starts the service far more often than the timer does.
-    booted.kea.systemd.override("ddns-mux-repair.service",
-                                "[Unit]\nStartLimitIntervalSec=0\n")
-    check_faults(booted, functools.partial(
-        booted.kea.shell, "systemctl start ddns-mux-repair"), names)
+    check_faults(booted, set_up_with_systemd(booted), names)
+
+
+@needs.ipv6
+def test_repair_without_arguments_notices_a_lost_server(empty_site):
+    """No record is stale or missing, so only the diagnosis fails the repair.
+    Both actions that it names end the alarm."""
+    site, job = empty_site, cron_job(empty_site)
+    set_up_site(site)
+    add_dhcp6(site)
+    assert site.lease(address="2001:db8::100") == "ADD_SUCCEEDED"
+    compare(site)
+    assert_one_repair_suffices(site, job)
+
+    site.kea.stop(DHCP6)
+    reason = wait_for_alarm(site, FAILS, job).removeprefix(FAILS)
+    assert reason.startswith("kea-dhcp6 was not compared; check that it runs")
+    assert reason in job()
+    assert "give the repair only the other socket" in reason
+    assert_one_repair_suffices(site, cron_job(site, USUAL_SOCKET))
+    wait_for_alarm(site, FAILS, job)
+    site.kea.start(DHCP6)
+    assert_one_repair_suffices(site, job)
+
+
+@needs.cgroups
+def test_timer_gets_another_socket_as_the_alarm_says(booted):
+    """The operator has given the path only to the command in step 6."""
+    site, job = booted, set_up_with_systemd(booted)
+    _, override = guide.section("LEASES 3")
+    socket = override.text.split()[-1]
+    site.edit(DHCP4_CONF, lambda old: re.sub(
+        r'"[\w/]*kea4-ctrl-socket"', f'"{socket}"', old))
+    site.kea.restart(DHCP4)
+    site.kea.run(f"ddns-muxctl leases {socket}")
+    assert re.search(r"another path, .* the timer .*\(doc/LEASES.md 3\)",
+                     wait_for_alarm(site, FAILS, job))
+    site.kea.systemd.override(REPAIR_UNIT, NO_START_LIMIT + override.text)
+    assert_one_repair_suffices(site, job)
 
 
 @pytest.mark.slow

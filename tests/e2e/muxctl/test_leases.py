@@ -416,7 +416,10 @@ def test_lease_is_not_sent_after_its_host_has_moved(make_site, later, is_sent):
     site.kea.leases = [lease() | {"cltt": 1}, lease(HOST, "192.0.2.101")]
     site.kea.named = [later]
     site.kea.faults["lease4-resend-ddns"] = register
-    assert site.run(*REPAIR, status=0 if is_sent else 1).stderr == ""
+    errors = site.run(*REPAIR, status=0 if is_sent else 1).stderr
+    assert errors == ("" if is_sent else (
+        "ddns-muxctl: the repair counts as failed: "
+        f"{site.result()['result']}\n"))
     assert site.kea.commands.count("lease4-resend-ddns") == is_sent
 
 
