@@ -60,6 +60,7 @@ static const struct listed_seed {
     {CLASS_MIXED, "RiEk", 365, 7, "only a complete pass ends an interruption"},
     {CLASS_MIXED, "RiE", 10, 21, "a lower serial interrupts the source"},
     {CLASS_MIXED, "EiPS", 91, 4, "the newest side supplies a whole name"},
+    {CLASS_MIXED, "nMiGos", 511970, 7, "a veto counts only if its guards hold"},
 
     {CLASS_MAJORITY, NULL, 1, MAJORITY_SEEDS, "a majority gives no name twice"},
 };
