@@ -686,8 +686,10 @@ def test_moved_laptop_and_edits_by_hand(dhcp):
     dhcp.edit("delete 102 PTR", f"add 102 60 PTR mail.{FORWARD}",
               "delete 103 DHCID", "delete 104",
               f"add 110 60 PTR mail.{FORWARD}", zone=REVERSE4)
+    dhcp.daemon.wait()
+    kea.expire(103)
+    dhcp.assert_like_control()
     with dhcp.outage():
-        kea.expire(103)
         kea.expire(104)
         kea.join("new", 110)
     dhcp.daemon.wait()

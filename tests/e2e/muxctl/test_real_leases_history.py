@@ -265,3 +265,14 @@ def test_random_history(rig, seed):
             history.step()
         history.repair()
         history.check_result()
+
+
+def test_history_without_faults_needs_no_repair_to_equal_the_control(rig):
+    """The oracle above would overlook a record that is lost before a repair."""
+    dhcp = DhcpSite(rig)
+    dhcp.add_kea(Kea6)
+    history = LeaseHistory(dhcp, 0)
+    for _ in range(2 * ROUNDS):
+        history.step()
+        dhcp.assert_like_control()
+        history.edit()

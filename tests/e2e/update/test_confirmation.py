@@ -137,6 +137,14 @@ def test_unanimous_rcode_is_returned(envs, code, strategy):
     run(envs, "simple-add", (code, code), strategy)
 
 
+@pytest.mark.parametrize("kind", kea_updates.SHAPES)
+def test_no_step_of_kea_gets_another_rcode(envs, kind):
+    """The expected RCODE is that of the targets, and not that of a model."""
+    env = envs.get(2)
+    for code in NOERROR, REFUSED, *kea_updates.PREREQ_RCODES:
+        expect(env, send(env, kind, rcode(code), rcode(code)), code)
+
+
 @pytest.mark.parametrize("outcomes", [
     (REFUSED, FORMERR), (NOERROR, FORMERR), (NOTZONE, NOTAUTH),
     (SERVFAIL, NOERROR), (12, REFUSED), (12, NOERROR),

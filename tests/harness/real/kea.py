@@ -222,6 +222,7 @@ def renew(name, client, address="192.0.2.101"):
 
 
 def release(name, client):
+    """Simpler than Kea's removal, which has two steps."""
     return f"yxrrset {name} {dhcid_text(client)}", f"delete {name}"
 
 
