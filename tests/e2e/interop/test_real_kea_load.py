@@ -1,19 +1,22 @@
 # SPDX-License-Identifier: ISC
 """Kea registers its leases despite bursts, distance, loss and the load of
-another key, with the default settings."""
+another key, with the default settings or with those that a message advises."""
 import collections
 import concurrent.futures
 import contextlib
 import itertools
 import json
+import re
 import threading
 
 import pytest
 
 from harness import wire
+from harness.guides.guide import explained
+from harness.host.namespace import free_port
 from harness.mux import ENDLESS_MS, NO_DEADLINE
-from harness.real import FOREIGN, FORWARD, REVERSE4
-from harness.real.kea import KeaD2, name_change
+from harness.real import FOREIGN, FORWARD, HOST, REVERSE4
+from harness.real.kea import ExportedKeaD2, KeaD2, name_change
 from harness.real.keys import ACME_KEY, ACME_NAMES, KEA_KEY
 from harness.real.link import Link
 from harness.scripted.fake import drop
@@ -21,6 +24,11 @@ from harness.wait import wait_for
 
 KEA_TIMEOUT_MS = 500  # the default of kea-dhcp-ddns
 LEASES, BURST = 12, 30
+KEA_TRANSACTIONS = 32  # at a time
+# The slowest database in doc/design/BENCHMARKS.md 4, and its timeout_ms.
+SLOW_STATEMENT_US, SLOW_TIMEOUT_MS = 10000, 15000
+STALLED_STATEMENT_US = 6000000  # longer than the default timeout_ms
+SLOW_BURST_LIMIT_S = 240
 MAX_RECORDS = 16  # what the manual advises for an untrusted key
 
 
@@ -203,3 +211,41 @@ def test_kea_recovers_a_datagram_that_a_target_has_lost(start, targets, stack,
         exported["DhcpDdns"]["dns-server-timeout"]))
     one.set_script(drop)
     assert kea.add("pc", f"pc.{FORWARD}", "192.0.2.1").result == "ADD_SUCCEEDED"
+
+
+def test_advice_for_a_slow_database_leaves_no_record(rig, shim):
+    """If only timeout_ms is raised, most of these removals fail."""
+    def change_all(kind):
+        start = kea.log_end()
+        for n in range(KEA_TRANSACTIONS):
+            kea.send(name_change(kind, f"pc{n}", f"pc{n}.{FORWARD}",
+                                 f"192.0.2.{n}"))
+        wait_for(lambda: len(kea.results(start)) == KEA_TRANSACTIONS,
+                 "Kea's results are missing", SLOW_BURST_LIMIT_S)
+        assert set(map(tuple, kea.results(start).values())) == {
+            (f"{kind.upper()}_SUCCEEDED",)}
+
+    for _ in range(2):
+        with shim.preload(rig.add("pdns", "")).stopped():
+            pass
+    daemon, *_ = rig.quick_start(keys=[KEA_KEY],
+                                 listen_udp=f"{HOST}:{free_port()}")
+    shim.statement_us = STALLED_STATEMENT_US
+    assert daemon.send("delete stalled", key=KEA_KEY) == "SERVFAIL"
+    shim.statement_us = 0
+    assert re.search("raise timeout_ms and client_deadline_ms.* half of the new"
+                     ".* export Kea's file again",
+                     explained(daemon.wait_log("name=stalled.*")[0]))
+
+    daemon.timeout = {"timeout_ms": SLOW_TIMEOUT_MS}
+    daemon.reload(client_deadline_ms=SLOW_TIMEOUT_MS // 2)
+    daemon.wait()
+    kea = rig.stack.enter_context(
+        ExportedKeaD2(rig.directory / "d2", KEA_KEY, daemon))
+    change_all("add")
+    daemon.wait()
+    shim.statement_us = SLOW_STATEMENT_US
+    change_all("remove")
+    shim.statement_us = 0
+    for zone in FORWARD, REVERSE4:  # which are empty on the control
+        rig.wait_and_compare(daemon, zone=zone)
