@@ -324,6 +324,25 @@ def test_new_fault_does_not_fail_the_repair(make_site):
     assert site.result()["ok"]
 
 
+def test_record_that_becomes_stale_waits_for_the_next_repair(make_site):
+    """Kea leaves a PTR record behind during the repair. At a busy dual-stack
+    site, it always does."""
+    def register(sock):
+        site.edit(*lease_records("client", HOST, ADDRESS))
+        site.edit(*reverse_records("client", f"tv.{ZONE}.", "192.0.2.101"))
+        site.kea.leases.append(lease("", "192.0.2.101", STATE_RECLAIMED))
+        return success({})
+    site = make_site()
+    site.edit(f"{HOST} 0 ANY")
+    site.kea.leases = [lease()]
+    site.kea.faults["lease4-resend-ddns"] = register
+    output = site.run(*REPAIR, status=0).stdout
+    assert "\n1 stale, " in output.partition("After the repair")[2]
+    site.run(status=1)
+    site.run(*REPAIR, status=0)
+    site.run(status=0)
+
+
 def test_result_has_the_first_line_of_an_error(make_site):
     site = make_site()
     site.kea.faults["lease4-get-page"] = b'{"result": 2}'
