@@ -248,7 +248,8 @@ def test_static_name_on_one_server_keeps_its_ptr_record(rig, having, mode):
         KeaD2(rig.directory / "d2", KEA_KEY, daemon.udp[1]))
     kea.mode = mode
     with rig.unchanged(all_data):
-        kea.remove(CLIENT, f"nas.{FORWARD}", "192.0.2.100")
+        outcome = kea.remove(CLIENT, f"nas.{FORWARD}", "192.0.2.100")
+    assert re.search(r"with an RCODE: 7\b", outcome.log)
 
 
 # With Kea's DHCP servers
