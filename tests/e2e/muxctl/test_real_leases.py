@@ -29,7 +29,7 @@ from harness.real.dhcp_site import (KEA_GROUP, LIFETIME_S, DhcpSite, Kea4, Kea6,
                                     all_data, hook, next_second, packed)
 from harness.real.kea import dhcid_text, kea_version
 from harness.real.keys import random_key
-from harness.real.kinds import KINDS
+from harness.real.kinds import KINDS, restrict_types
 from harness.real.zones import data
 from harness.wait import TIMEOUT_S, eventually, wait_for
 
@@ -218,6 +218,37 @@ def test_blocked_hosts_are_reported_until_the_advice_is_followed(dhcp):
     dhcp.daemon.wait()
     dhcp.repair()
     dhcp.assert_like_control()
+
+
+def test_host_that_returns_to_its_old_ptr_record(dhcp):
+    """Kea sends no update if only the address changes. The advice is that of
+    doc/NEWS."""
+    four, six = dhcp.kea, dhcp.add_kea(Kea6)
+    for kea in four, six:
+        kea.join("dual", 104)
+    four.release("dual", 104)
+    four.lease("del", 104)  # as Kea 2.2 does at once
+    four.join("dual", 105)
+    four.reserve("dual", 104)
+    next_second(2)
+    four.join("dual", 104)
+    assert "taken dual 104" in listed(dhcp.repair(status=BLOCKED))
+    dhcp.edit("delete dual A")
+    dhcp.daemon.wait()
+    dhcp.repair()
+    assert_address(dhcp, "dual", four.address(104), six.address(104))
+
+
+def test_deletion_that_half_succeeds_fails_the_repair(rig):
+    """The DHCID records become stale only during the repair."""
+    dhcp = DhcpSite(rig, "bind")
+    dhcp.kea.join("gone", 100)
+    with dhcp.outage():
+        dhcp.kea.expire(100)
+    restrict_types(rig.servers[0], "A", "PTR")
+    dhcp.daemon.wait()
+    assert "deletion failed" in dhcp.repair(status=1)
+    assert_address(dhcp, "gone")
 
 
 def test_site_without_any_reverse_zone(rig):
