@@ -96,6 +96,19 @@ def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
         f"\n{len(steps) - 1} passed, 1 failed, 0 skipped\n")
 
 
+@pytest.mark.parametrize("option, failed", [("", []), ("--full", ["warnings"])])
+def test_warning_fails_only_the_full_run(run, tmp_path, option, failed):
+    """A user's compiler can be newer than ours. This one warns of anything."""
+    override(tmp_path / "tests/check.sh", {
+        r"(install_for|step_(?!build|unit\(|warnings)\w+)": "true",
+        "(run_make|unit_tests)": 'grep disable "$1/werror"'})
+    done = run(f"check.sh {option}", {
+        "autoreconf": "", "automake": "", "gcc": "", "configure":
+        r"printf '%s\n' $* | grep werror | tail -n 1 >werror"})
+    assert re.findall(r"(?m)^(\S+) +FAILED ", done.stdout) == failed
+    assert done.returncode == len(failed)
+
+
 @pytest.mark.parametrize("step", ["demo", "unit", "e2e_core"])
 def test_step_whose_shell_exits_fails_the_run(run, tmp_path, step):
     override(tmp_path / "tests/check.sh", {

@@ -61,9 +61,8 @@ class Control(ctypes.Structure):
 
 def build(directory):
     out = directory / "shim.so"
-    subprocess.run(["cc", "-D_GNU_SOURCE", "-O1", "-Wall", "-Wextra",
-                    "-Werror", "-fno-builtin", "-shared", "-fPIC",
-                    "-o", out, HERE / "shim.c"], check=True)
+    subprocess.run(["cc", "-D_GNU_SOURCE", "-O1", "-fno-builtin", "-shared",
+                    "-fPIC", "-o", out, HERE / "shim.c"], check=True)
     return out
 
 
