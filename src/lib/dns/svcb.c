@@ -7,7 +7,8 @@
 #define IPV6_LEN 16
 #define ALPN_ID_LEN_MIN 2
 
-/* SvcParamKeys (RFC 9460 14.3.2). */
+/* SvcParamKeys (RFC 9460 14.3.2). Add a new one before a server learns it, or a
+ * malformed value may keep that server from reading its own zone. */
 enum svcb_key {
 	KEY_MANDATORY,
 	KEY_ALPN,
@@ -17,7 +18,10 @@ enum svcb_key {
 	KEY_ECH,
 	KEY_IPV6HINT,
 	KEY_DOHPATH, /* RFC 9461 5 */
-	KEY_OHTTP /* RFC 9540 4 */
+	KEY_OHTTP, /* RFC 9540 4 */
+	KEY_TLS_SUPPORTED_GROUPS, /* draft-ietf-tls-key-share-prediction */
+	KEY_DOCPATH, /* RFC 9953 */
+	KEY_PVD /* draft-ietf-intarea-proxy-config */
 };
 
 /* Allows only ordinary identifiers. Knot and PowerDNS write some others as text
@@ -43,6 +47,19 @@ is_valid_alpn(struct rd value)
 	return true;
 }
 
+/* A path has zero or more segments, none of which is empty. */
+static bool
+is_valid_docpath(struct rd value)
+{
+	while (!rd_at_end(&value)) {
+		uint8_t segment_len = rd_u8(&value);
+
+		if (segment_len == 0 || rd_bytes(&value, segment_len) == NULL)
+			return false;
+	}
+	return true;
+}
+
 /* Returns whether PowerDNS 4.7 would read part of a value as the syntax of a
  * zone file. */
 static bool
@@ -60,14 +77,18 @@ is_valid_value(uint16_t key, struct rd value)
 {
 	size_t len = value.end - value.pos;
 
+	if (key >= KEY_DOHPATH && has_special_character(value))
+		return false;
 	switch (key) {
 	case KEY_MANDATORY:
 	case KEY_ECH:
+	case KEY_DOHPATH:
 		return len > 0;
 	case KEY_ALPN:
 		return is_valid_alpn(value);
 	case KEY_NO_DEFAULT_ALPN:
 	case KEY_OHTTP:
+	case KEY_PVD:
 		return len == 0;
 	case KEY_PORT:
 		return len == sizeof(uint16_t);
@@ -75,10 +96,12 @@ is_valid_value(uint16_t key, struct rd value)
 		return len > 0 && len % IPV4_LEN == 0;
 	case KEY_IPV6HINT:
 		return len > 0 && len % IPV6_LEN == 0;
-	case KEY_DOHPATH:
-		return len > 0 && !has_special_character(value);
+	case KEY_TLS_SUPPORTED_GROUPS:
+		return len > 0 && len % sizeof(uint16_t) == 0;
+	case KEY_DOCPATH:
+		return is_valid_docpath(value);
 	default:
-		return !has_special_character(value);
+		return true;
 	}
 }
 
