@@ -16,6 +16,7 @@ from harness import wire
 from harness.real import FORWARD, REVERSE4
 from harness.real.dhcp_site import (DhcpSite, Kea6, KeaDhcp, all_data, duid,
                                     next_second)
+from harness.real.kea import kea_version
 
 CLIENTS = [f"dual{number}" for number in range(12)]
 # The addresses of each subnet. They are few, so that they change hands.
@@ -23,6 +24,7 @@ SUBNETS = {4: (range(100, 113), range(160, 173)), 6: (range(100, 114),)}
 ROUNDS = 5
 OUTAGE_STEPS_MAX = 3
 BLOCKED = 4  # an exit status
+CACHE_THRESHOLD = 0.25  # the default since Kea 3.0
 
 
 class TextRecord(NamedTuple):
@@ -187,6 +189,16 @@ class LeaseHistory:
         lease = self.active.get((edited.kea, edited.number), edited)
         return lease != edited and lease.can_have_name(found)
 
+    def may_move(self, lease, found):
+        """The case of ddns-muxctl(8) in which Kea has reused a lease without
+        renewing it, so that the one which the host has left looks newer."""
+        def renewed_s(each):
+            return each.kea.lease("get", each.number)["cltt"]
+        return any(other == lease._replace(number=other.number) and
+                   other.forward() in found and
+                   renewed_s(other) > renewed_s(lease)
+                   for other in self.active.values())
+
     def repair(self):
         """Runs the job, and checks that it does no harm."""
         dhcp = self.dhcp
@@ -198,7 +210,10 @@ class LeaseHistory:
         removed, added = (
             {record for record in changed if record.rtype != "DHCID"}
             for changed in (before - after, after - before))
-        assert not removed & records_of(self.running.values()), "in use"
+        # A name may move only to the address that it has with Kea alone.
+        moved = {lease.forward() for lease in self.running.values()
+                 if self.may_move(lease, added & control)}
+        assert removed & records_of(self.running.values()) <= moved, "in use"
         assert removed <= {*records_of(self.acknowledged), *self.edits}
         # Kea itself may have overwritten an edit, in an update that was lost.
         for edit in removed & control & self.edits.keys():
@@ -265,6 +280,33 @@ def test_random_history(rig, seed):
             history.step()
         history.repair()
         history.check_result()
+
+
+@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, 0.0])
+def test_host_that_returns_early_to_its_former_address(rig, threshold):
+    """The name moves only if Kea reuses the lease, and only until the other
+    lease ends."""
+    dhcp = DhcpSite(rig)
+    kea = dhcp.kea
+    # An older Kea reuses no lease by default, and 2.2 rejects the value 0.
+    if threshold or kea_version() >= (3, 0):
+        with kea.stopped():
+            kea.conf["cache-threshold"] = threshold
+    history = LeaseHistory(dhcp, 0)
+    home, away = (DhcpLease(kea, "dual", subnet[0], "dual")
+                  for subnet in SUBNETS[4])
+    history.renew(home)
+    with dhcp.outage():
+        for lease in away, home:
+            next_second()
+            history.renew(lease)
+    history.repair()
+    history.check_result()
+    assert away.forward() in content(rig.control)
+    assert (away if threshold else home).forward() in content(rig.servers[0])
+    history.expire(away)
+    history.repair()
+    assert home.forward() in content(rig.servers[0])
 
 
 def test_history_without_faults_needs_no_repair_to_equal_the_control(rig):
