@@ -30,7 +30,7 @@ from harness.real.server import reconfigure
 from harness.real.status import report
 from harness.real.yadifa import Yadifa
 from harness.real.zones import without_metadata, zone_file
-from harness.wait import wait_for
+from harness.wait import TIMEOUT_S, wait_for
 
 CLIENT_KEY = random_key("client.")
 LIBRARY = "/usr/lib/*/faketime/libfaketime.so.1"
@@ -237,8 +237,13 @@ def test_probe_names_the_setting(stack, start, tmp_path, case):
     daemon.rewrite([server.as_target("ns")], [CLIENT_KEY],
                    control_socket=True, sync_zones=[FORWARD])
     for command in ["reload"], ["ping"]:
-        assert re.fullmatch(f"ns {FORWARD}: {expected}",
-                            explained(daemon.ctl("probe", status=status)))
+        output = explained(daemon.ctl("probe", status=status))
+        # The prerequisite of a stamp crashes YADIFA 3.0.10 (doc/SERVERS.md).
+        if kind is Yadifa and re.search("close the connection|: unreachable",
+                                        output):
+            assert server.process.wait(TIMEOUT_S) == -signal.SIGSEGV
+            return
+        assert re.fullmatch(f"ns {FORWARD}: {expected}", output)
         assert not stamps(server)
         daemon.ctl(*command)
 
