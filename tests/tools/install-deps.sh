@@ -66,6 +66,7 @@ e2e	knot-keymgr?	keymgr
 e2e	knot-dnsutils	knsupdate
 e2e	kea-dhcp6-server	kea-dhcp6
 e2e	systemd	systemd-analyze
+e2e	util-linux-extra	pivot_root
 e2e	faketime	faketime
 e2e	openssl	openssl
 e2e	isc-dhcp-server?	dhcpd
@@ -122,6 +123,7 @@ galera	rsync	rsync
 galera	pdns-backend-mysql	/usr/lib*/pdns/*gmysql* /usr/lib/*/pdns/*gmysql*
 coverage	gcovr	gcovr
 fresh	debootstrap	debootstrap
+fresh	util-linux-extra	pivot_root
 sudo	sudo	sudo
 dhcp6	kea-dhcp6-server	kea-dhcp6
 stock	qemu-system-x86	qemu-system-x86_64

@@ -61,6 +61,8 @@ for unit in sysinit.target basic.target multi-user.target \
     cp unused-units/$unit system
 done
 ln -s ../systemd-journald.service system/sysinit.target.wants
+# A minimal Debian lacks this link, without which invoke-rc.d does nothing.
+ln -sf /lib/systemd/systemd /sbin/init
 
 cd /
 exec setpriv --bounding-set \
