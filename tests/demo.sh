@@ -76,6 +76,7 @@ done
 # On exit, terminate the processes that this script started.
 
 work=
+copies=
 pids=
 
 clean_up()
@@ -89,6 +90,7 @@ clean_up()
 	done
 	pids=
 	[ -z "$work" ] || rm -rf "$work"
+	[ -z "$copies" ] || rm -rf "$copies"
 }
 
 trap clean_up EXIT
@@ -441,8 +443,17 @@ edit_directly()
 	}
 }
 
-# Starts kea-dhcp-ddns with the exported configuration, on a free port.  It runs
-# as a copy, because AppArmor denies the original access to $work.
+# Kea runs as a copy, because AppArmor denies the original access to $work.  The
+# copies are not in $work, whose file system may forbid executing them.
+copy_kea()
+{
+	# Up to 1.1.0, the demo left them where the tests look for programs.
+	rm -f "$build/kea-dhcp-ddns" "$build/kea-dhcp4"
+	copies=$(mktemp -d "$build/kea.XXXXXX")
+	install "$(command -v kea-dhcp-ddns)" "$(command -v kea-dhcp4)" "$copies"
+}
+
+# Starts kea-dhcp-ddns with the exported configuration, on a free port.
 start_kea()
 {
 	case $(kea-dhcp-ddns -v) in
@@ -454,9 +465,8 @@ start_kea()
 	    2>"$work/export.log" >"$work/exported.conf" ||
 	    fail "$(cat "$work/export.log")"
 	sed "s/: 53001,/: $kea_port,/" "$work/exported.conf" >"$work/kea.conf"
-	install "$(command -v kea-dhcp-ddns)" "$build"
 	start kea env KEA_PIDFILE_DIR="$work" KEA_LOCKFILE_DIR="$work" \
-	    "$build/kea-dhcp-ddns" -c "$work/kea.conf"
+	    "$copies/kea-dhcp-ddns" -c "$work/kea.conf"
 	kea=$started
 	wait_for Kea "$kea" "$work/kea.log" is_kea_listening
 }
@@ -503,16 +513,15 @@ dhcp_settings()
 	EOF
 }
 
-# Starts a copy of kea-dhcp4.  It has no interfaces, and so serves no clients.
+# Starts kea-dhcp4.  It has no interfaces, and so serves no clients.
 start_dhcp()
 {
 	dhcp=$work/dhcp
 	mkdir -m 750 "$dhcp"
 	dhcp_settings >"$dhcp/kea.conf"
-	install "$(command -v kea-dhcp4)" "$build"
 	start dhcp env KEA_PIDFILE_DIR="$dhcp" KEA_LOCKFILE_DIR="$dhcp" \
 	    KEA_CONTROL_SOCKET_DIR="$dhcp" \
-	    "$build/kea-dhcp4" -c "$dhcp/kea.conf"
+	    "$copies/kea-dhcp4" -c "$dhcp/kea.conf"
 	wait_for kea-dhcp4 "$started" "$work/dhcp.log" \
 	    grep -q DHCP4_STARTED "$work/dhcp.log"
 }
@@ -539,6 +548,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 heading "building in $build"
 (build_all)
+copy_kea
 
 work=$(mktemp -d)
 socket=$work/run/control.sock
