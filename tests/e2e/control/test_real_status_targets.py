@@ -178,7 +178,7 @@ def add_with_disk(rig, kind):
     return server
 
 
-@pytest.mark.parametrize("kind, workers", zip(KINDS, [1, 2, 3]))
+@pytest.mark.parametrize("kind, workers", list(zip(KINDS, [1, 2, 3])))
 def test_servers_that_cannot_write_are_critical(rig, kind, workers):
     servers = [add_with_disk(rig, kind) for _ in range(2)]
     daemon, *_ = rig.quick_start(workers=workers, **mux.NO_DEADLINE)

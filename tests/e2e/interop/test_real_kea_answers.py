@@ -189,7 +189,7 @@ def records_of(server):
 
 @pytest.mark.core(every=len(KINDS) * len(SETUPS))
 @pytest.mark.parametrize("kind", KINDS)
-@pytest.mark.parametrize("setup", reversed(SETUPS))
+@pytest.mark.parametrize("setup", list(reversed(SETUPS)))
 def test_kea_cannot_tell_us_from_one_server(rig, kind, setup):
     """The core runs the first case, which is the site of the quick start. The
     timeouts are long, because the rule makes an exception for slow servers,

@@ -167,7 +167,7 @@ def precedence_cases():
 # All targets are required, so every result is considered.
 
 
-@pytest.mark.parametrize("kind,outcomes", precedence_cases(), ids=case_id)
+@pytest.mark.parametrize("kind,outcomes", list(precedence_cases()), ids=case_id)
 def test_prerequisite_rcodes_follow_precedence(envs, kind, outcomes):
     run(envs, kind, outcomes, len(outcomes))
 
@@ -182,8 +182,8 @@ def test_prerequisite_rcode_needs_confirmation(envs, outcomes, strategy):
     run(envs, "add", outcomes, strategy)
 
 
-@pytest.mark.parametrize("outcomes", itertools.product(
-    [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2), ids=case_id)
+@pytest.mark.parametrize("outcomes", list(itertools.product(
+    [NOERROR, YXRRSET, NXDOMAIN, NXRRSET], repeat=2)), ids=case_id)
 def test_other_updates_get_the_first_prerequisite_error(envs, outcomes):
     """Here, "first" refers to the order of the targets in the configuration."""
     run(envs, "other", outcomes, 2)
