@@ -624,9 +624,14 @@ def test_socket_is_added_beside_an_http_socket(dhcp):
         pytest.skip("this Kea has only one control socket")
     kea = dhcp.kea
     del kea.conf["control-socket"]
+    # Kea 3.2 requires authentication, with the credentials in a file.
+    credentials = kea.dir / "credentials"
+    credentials.write_text("operator:unused")
+    credentials.chmod(0o644)  # Kea runs as another user
     kea.conf["control-sockets"] = [{
         "socket-type": "http", "socket-address": HOST,
-        "socket-port": free_port()}]
+        "socket-port": free_port(), "authentication": {
+            "type": "basic", "clients": [{"password-file": str(credentials)}]}}]
     kea.configure()
     kea.process.send_signal(signal.SIGHUP)
     wait_for(lambda: not os.path.exists(kea.socket), "the socket remains")
