@@ -17,11 +17,12 @@ import pytest
 
 from harness import mux
 from harness.real import FORWARD, REVERSE4, REVERSE6
-from harness.real.dhcp_site import DhcpSite, Kea6, all_data, next_second
-from harness.real.kea import (KeaD2, conflict_modes, dhcid, dhcid_text,
-                              kea_version, name_change)
+from harness.real.dhcp_site import LIFETIME_S, DhcpSite, Kea6, all_data
+from harness.real.kea import (LEASE_TTL, KeaD2, conflict_modes, dhcid,
+                              dhcid_text, kea_version, name_change)
 from harness.real.keys import KEA_KEY, KEY, rights_of_init
 from harness.real.kinds import KINDS, RIG_CLASSES
+from harness.real.knot import knot_version
 from harness.real.zones import data
 from harness.wait import eventually, wait_for
 
@@ -115,7 +116,7 @@ class Combination(NamedTuple):
         return name_change(self.sequence[step], CLIENT, self.name, self.address,
                            mode=self.mode)
 
-    def old_records(self):
+    def old_records(self, ttl):
         """Yields the zone and the line of each record that exists before."""
         fields = {
             "name": self.name, "parent": self.name.partition(".")[2],
@@ -132,7 +133,7 @@ class Combination(NamedTuple):
             for template in templates:
                 *owner, rtype, rdata = template.format(**fields).split()
                 yield zone, (f"{owner[0] if owner else default_owner} "
-                             f"{OLD_TTL} {rtype} {rdata}\n")
+                             f"{ttl} {rtype} {rdata}\n")
 
 
 def all_combinations():
@@ -170,7 +171,11 @@ class TracingKeaD2(KeaD2):
 
 def start_server(rig, kind, name, rows):
     server = RIG_CLASSES[kind](rig.directory / name, [KEY], TABLE_ZONES)
-    records = [record for row in rows for record in row.old_records()]
+    # This Knot applies a change of only the TTL if another change happens to
+    # arrive with it (doc/SERVERS.md 3.3), so even two controls would differ.
+    ignores_new_ttl = kind == "knot" and knot_version() >= (3, 5, 4)
+    ttl = LEASE_TTL if ignores_new_ttl else OLD_TTL
+    records = [record for row in rows for record in row.old_records(ttl)]
     for zone in TABLE_ZONES:
         server.load("".join(line for within, line in records if within == zone),
                     zone)
@@ -269,7 +274,8 @@ def test_static_host_keeps_its_ptr_record(rig, event):
     with rig.unchanged(all_data):
         dhcp.kea.join("nas", 100)
         if event == "renewal":
-            next_second()
+            # Kea 3 sends no update for an early renewal.
+            dhcp.kea.set_time_left(100, LIFETIME_S // 2)
             dhcp.kea.join("nas", 100)
         else:
             dhcp.kea.expire(100)

@@ -179,10 +179,14 @@ class KeaDhcp(Server):
             self.expire(number)
         self.settle(self)
 
+    def set_time_left(self, number, left_s):
+        """Moves both the start and the end of a lease."""
+        self.lease("update", number, self.lease("get", number) |
+                   {"expire": int(time.time()) + left_s})
+
     def expire(self, number):
         """Moves the end of a lease into the past, and lets Kea reclaim it."""
-        self.lease("update", number, self.lease("get", number) |
-                   {"expire": int(time.time()) - 2})
+        self.set_time_left(number, -2)
         self.call("leases-reclaim", {"remove": False})
         self.settle(self)
 

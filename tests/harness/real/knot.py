@@ -1,5 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Knot DNS."""
+import functools
+import re
 import subprocess
 
 from harness.host.files import find_program
@@ -7,6 +9,13 @@ from harness.real import FORWARD, HOST
 from harness.real.keys import key_text, random_key
 from harness.real.powerdns import PowerDNS
 from harness.real.server import DnsServer
+
+
+@functools.cache
+def knot_version():
+    """The installed release as (major, minor, patch)."""
+    text = subprocess.check_output([find_program("knotd"), "-V"], text=True)
+    return tuple(map(int, re.search(r"(\d+)\.(\d+)\.(\d+)", text).groups()))
 
 
 class Knot(DnsServer):
