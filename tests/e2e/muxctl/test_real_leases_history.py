@@ -14,8 +14,8 @@ import pytest
 
 from harness import wire
 from harness.real import FORWARD, REVERSE4
-from harness.real.dhcp_site import (DhcpSite, Kea6, KeaDhcp, all_data, duid,
-                                    next_second)
+from harness.real.dhcp_site import (LIFETIME_S, DhcpSite, Kea6, KeaDhcp,
+                                    all_data, duid, next_second)
 from harness.real.kea import kea_version
 
 CLIENTS = [f"dual{number}" for number in range(12)]
@@ -189,9 +189,10 @@ class LeaseHistory:
         lease = self.active.get((edited.kea, edited.number), edited)
         return lease != edited and lease.can_have_name(found)
 
-    def may_move(self, lease, found):
-        """The case of ddns-muxctl(8) in which Kea has reused a lease without
-        renewing it, so that the one which the host has left looks newer."""
+    def looks_older(self, lease, found):
+        """The case of ddns-muxctl(8) in which Kea has reused a running host's
+        lease without renewing it. A lease that the host has left then looks
+        newer. Returns whether found has the address of such a lease."""
         def renewed_s(each):
             return each.kea.lease("get", each.number)["cltt"]
         return any(other == lease._replace(number=other.number) and
@@ -212,7 +213,7 @@ class LeaseHistory:
             for changed in (before - after, after - before))
         # A name may move only to the address that it has with Kea alone.
         moved = {lease.forward() for lease in self.running.values()
-                 if self.may_move(lease, added & control)}
+                 if self.looks_older(lease, added & control)}
         assert removed & records_of(self.running.values()) <= moved, "in use"
         assert removed <= {*records_of(self.acknowledged), *self.edits}
         # Kea itself may have overwritten an edit, in an update that was lost.
@@ -233,8 +234,9 @@ class LeaseHistory:
         for lease in self.running.values():
             name, _, address = lease.forward()
             if records_of([lease]) & (control - found):
-                is_taken = ((name, address) in reported["taken"] and
-                            self.may_be_taken(lease, found))
+                is_taken = (name, address) in reported["taken"] and (
+                    self.may_be_taken(lease, found) or
+                    self.looks_older(lease, found & control))
                 assert is_taken or (name, address) in reported["blocked"]
         ended = found - {*control, *records_of(self.active.values()),
                          *self.edits}
@@ -282,21 +284,24 @@ def test_random_history(rig, seed):
         history.check_result()
 
 
+def start_with_cache(rig, threshold):
+    """Returns an empty history, and a lease of one host in each subnet."""
+    dhcp = DhcpSite(rig)
+    # An older Kea reuses no lease by default, and 2.2 rejects the value 0.
+    if threshold or kea_version() >= (3, 0):
+        with dhcp.kea.stopped():
+            dhcp.kea.conf["cache-threshold"] = threshold
+    return LeaseHistory(dhcp, 0), *(
+        DhcpLease(dhcp.kea, "dual", subnet[0], "dual") for subnet in SUBNETS[4])
+
+
 @pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, 0.0])
 def test_host_that_returns_early_to_its_former_address(rig, threshold):
     """The name moves only if Kea reuses the lease, and only until the other
     lease ends."""
-    dhcp = DhcpSite(rig)
-    kea = dhcp.kea
-    # An older Kea reuses no lease by default, and 2.2 rejects the value 0.
-    if threshold or kea_version() >= (3, 0):
-        with kea.stopped():
-            kea.conf["cache-threshold"] = threshold
-    history = LeaseHistory(dhcp, 0)
-    home, away = (DhcpLease(kea, "dual", subnet[0], "dual")
-                  for subnet in SUBNETS[4])
+    history, home, away = start_with_cache(rig, threshold)
     history.renew(home)
-    with dhcp.outage():
+    with history.dhcp.outage():
         for lease in away, home:
             next_second()
             history.renew(lease)
@@ -307,6 +312,23 @@ def test_host_that_returns_early_to_its_former_address(rig, threshold):
     history.expire(away)
     history.repair()
     assert home.forward() in content(rig.servers[0])
+
+
+def test_reused_lease_that_has_no_records_waits_for_a_renewal(rig):
+    history, home, away = start_with_cache(rig, CACHE_THRESHOLD)
+    with history.dhcp.outage():
+        history.renew(home)
+    for lease in away, home:
+        next_second()
+        history.renew(lease)
+    history.repair()
+    history.check_result()
+    for server in rig.servers[0], rig.control:
+        assert away.forward() in content(server)
+    home.kea.set_time_left(home.number, LIFETIME_S // 2)
+    history.renew(home)
+    history.repair()
+    assert records_of([home]) <= content(rig.servers[0])
 
 
 def test_history_without_faults_needs_no_repair_to_equal_the_control(rig):
