@@ -54,6 +54,7 @@ def section(manual, title):
     return [line for line in found[1].splitlines() if line]
 
 
+@pytest.mark.full  # a newer groff must not fail the core
 @each_manual
 def test_groff_prints_no_warnings(manual):
     """Uses the default line length."""
