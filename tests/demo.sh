@@ -18,6 +18,7 @@ umask 077
 
 top=$(cd "$(dirname "$0")/.." && pwd)
 build=$top/${DEMO_BUILD:-build-demo}
+copies=$build/unconfined
 zone=example.org
 reverse=2.0.192.in-addr.arpa
 host=127.0.0.1
@@ -76,7 +77,6 @@ done
 # On exit, terminate the processes that this script started.
 
 work=
-copies=
 pids=
 
 clean_up()
@@ -90,7 +90,6 @@ clean_up()
 	done
 	pids=
 	[ -z "$work" ] || rm -rf "$work"
-	[ -z "$copies" ] || rm -rf "$copies"
 }
 
 trap clean_up EXIT
@@ -444,12 +443,12 @@ edit_directly()
 }
 
 # Kea runs as a copy, because AppArmor denies the original access to $work.  The
-# copies are not in $work, whose file system may forbid executing them.
+# copies are not in $work, whose file system may forbid executing them.  Nor may
+# they be in $build itself, where the tests would prefer them to a newer Kea.
 copy_kea()
 {
-	# Up to 1.1.0, the demo left them where the tests look for programs.
-	rm -f "$build/kea-dhcp-ddns" "$build/kea-dhcp4"
-	copies=$(mktemp -d "$build/kea.XXXXXX")
+	rm -f "$build/kea-dhcp-ddns" "$build/kea-dhcp4" # left by 1.1.0
+	mkdir -p "$copies"
 	install "$(command -v kea-dhcp-ddns)" "$(command -v kea-dhcp4)" "$copies"
 }
 
