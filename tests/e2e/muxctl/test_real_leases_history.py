@@ -314,6 +314,26 @@ def test_host_that_returns_early_to_its_former_address(rig, threshold):
     assert home.forward() in content(rig.servers[0])
 
 
+@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, 0.0])
+def test_early_return_after_renewing_a_lease_without_records(rig, threshold):
+    """Kea alone sends no update for the visit, and so keeps the right address.
+    The oracle does not excuse this, since random histories are too short to
+    renew a lease. ddns-muxctl(8) gives the remedy."""
+    history, home, away = start_with_cache(rig, threshold)
+    with history.dhcp.outage():
+        history.renew(away)
+    next_second()
+    history.renew(home)
+    away.kea.set_time_left(away.number, LIFETIME_S // 2)
+    for lease in away, home:
+        next_second()
+        history.renew(lease)
+    history.dhcp.repair()
+    history.dhcp.wait_equal()
+    assert home.forward() in content(rig.control)
+    assert (away if threshold else home).forward() in content(rig.servers[0])
+
+
 def test_reused_lease_that_has_no_records_waits_for_a_renewal(rig):
     history, home, away = start_with_cache(rig, CACHE_THRESHOLD)
     with history.dhcp.outage():
