@@ -523,6 +523,8 @@ static const struct {
     {"SVCB, parenthesis in a value", 64, "0001 00 ff00 0002 6128", false},
     {"SVCB, closing parenthesis", 64, "0001 00 ff00 0002 6129", false},
     {"SVCB, semicolon in a value", 64, "0001 00 ff00 0002 613b", false},
+    {"SVCB, port that looks like a semicolon", 64, "0001 00 0003 0002 003b",
+	true},
     {"SVCB, empty alpn", 64, "0001 00 0001 0000", false},
     {"SVCB, empty alpn-id", 64, "0001 00 0001 0001 00", false},
     {"SVCB, alpn-id too long", 64, "0001 00 0001 0001 04 ff00 0000", false},
