@@ -123,6 +123,9 @@ def test_slow_server_is_not_described_as_down(rig, event):
             other.restore(backup)
         else:
             rig.stack.enter_context(daemon)
+            # The last zone's transfer yields only to a request that the first
+            # zone has not served. Otherwise it lasts until PowerDNS closes it.
+            eventually(lambda: daemon.links[slow].transfers > 0, True)
         daemon.request_pass()
         daemon.wait_reason(other, f"waiting to be compared with {slow.name}")
         daemon.update(*claim("laptop", "one"))
