@@ -8,11 +8,12 @@ import hashlib
 import ipaddress
 import json
 import random
+import re
 from typing import NamedTuple
 
 import pytest
 
-from harness import wire
+from harness import ROOT, wire
 from harness.real import FORWARD, REVERSE4
 from harness.real.dhcp_site import (LIFETIME_S, DhcpSite, Kea6, KeaDhcp,
                                     all_data, duid, next_second)
@@ -25,6 +26,9 @@ ROUNDS = 5
 OUTAGE_STEPS_MAX = 3
 BLOCKED = 4  # an exit status
 CACHE_THRESHOLD = 0.25  # the default since Kea 3.0
+# The value that turns the cache off, as the manual writes it.
+NO_CACHE = json.loads(re.search(r"cache-threshold\nto ([\d.]*\d)",
+                                (ROOT / "doc/ddns-muxctl.8").read_text())[1])
 
 
 class TextRecord(NamedTuple):
@@ -287,7 +291,7 @@ def test_random_history(rig, seed):
 def start_with_cache(rig, threshold):
     """Returns an empty history, and a lease of one host in each subnet."""
     dhcp = DhcpSite(rig)
-    # An older Kea reuses no lease by default, and 2.2 rejects the value 0.
+    # An older Kea reuses no lease by default, and rejects NO_CACHE.
     if threshold or kea_version() >= (3, 0):
         with dhcp.kea.stopped():
             dhcp.kea.conf["cache-threshold"] = threshold
@@ -295,7 +299,7 @@ def start_with_cache(rig, threshold):
         DhcpLease(dhcp.kea, "dual", subnet[0], "dual") for subnet in SUBNETS[4])
 
 
-@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, 0.0])
+@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, NO_CACHE])
 def test_host_that_returns_early_to_its_former_address(rig, threshold):
     """The name moves only if Kea reuses the lease, and only until the other
     lease ends."""
@@ -314,7 +318,7 @@ def test_host_that_returns_early_to_its_former_address(rig, threshold):
     assert home.forward() in content(rig.servers[0])
 
 
-@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, 0.0])
+@pytest.mark.parametrize("threshold", [CACHE_THRESHOLD, NO_CACHE])
 def test_early_return_after_renewing_a_lease_without_records(rig, threshold):
     """Kea alone sends no update for the visit, and so keeps the right address.
     The oracle does not excuse this, since random histories are too short to
