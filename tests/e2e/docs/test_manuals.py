@@ -367,8 +367,8 @@ def test_all_algorithms_are_documented(tmp_path, items):
 
 def test_manual_examples_are_valid(tmp_path, items, parser):
     """Each example is accepted and differs from the default."""
-    for name in ("pdns1.key", "pdns2.key", "kea.key", "kea-ddns-key.key"):
-        write_secret(tmp_path / name, SECRET)
+    for name in "pdns1", "ddns-mux-pdns-1", "ddns-mux-pdns-2", "kea-ddns-key":
+        write_secret(tmp_path / f"{name}.key", SECRET)
     for item in items:
         assert item.example[0].startswith(f"{item.name} = "), item.name
     top = "\n".join(line for item in items if item.groups == ["top"]

@@ -10,8 +10,9 @@ import pytest
 
 from harness.guides import guide
 from harness.guides.guide_site import (ADDRESSES, D2, DHCP4, DHCP4_CONF,
-                                       MUX_CONF, new_host, packaged_dhcp,
-                                       quick_start)
+                                       MUX_CONF, connect_kea, new_host,
+                                       packaged_dhcp, set_up_fan_out,
+                                       turn_on_sync)
 from harness.guides.server_steps import add_server, install_powerdns
 from harness.guides.site_check import answers, lease_answers
 from harness.guides.stock_host import INSTRUCTION_CLOCK, StockSite
@@ -68,12 +69,16 @@ def follow_readme(site):
     site.kea.write(DHCP4_CONF, dhcp)
     site.kea.restart(DHCP4)
     site.kea.run(f"cd {SOURCE} && {install}")
-    quick_start(site, dhcp)
+    set_up_fan_out(site)
+    connect_kea(site, dhcp)
     check_new_lease(site, "laptop", POWERDNS)
     _, *queries = guide.section("QUICKSTART 5")[0].commands
     for query in queries:
         site.command(query, "QUICKSTART 5")
     site.follow("QUICKSTART 6")
+    turn_on_sync(site)
+    for step in 2, 3:  # which README has only in part
+        site.follow(f"QUICKSTART {step}")
 
 
 def reload_daemons(site):
