@@ -80,17 +80,22 @@ def test_lost_connection_withdraws_in_sync(rig):
 
 
 def test_stalled_transfers_do_not_delay_other_zones(rig):
-    daemon, _, second = rig.start("pdns", "bind", sync_zones=ZONES)
+    _, second = rig.add("pdns"), rig.add("bind")
+    daemon = Daemon(rig, sync_zones=ZONES)
     never = threading.Event()
-    rig.stack.callback(never.set)
     daemon.links[second].on_transfer = lambda zone: (
         zone == FORWARD or never.wait())
+    rig.stack.enter_context(daemon)
+    rig.stack.callback(never.set)
+    # A slow transfer is reported only for a zone that has no result yet. Check
+    # that before the outage, which can make both stalled transfers fail.
+    daemon.wait_log(f"target {second.name}: its transfer is slow")
+    daemon.wait_log(f"zone {FORWARD}: target {second.name}: in sync")
     daemon.request_pass()
     with daemon.without_hints(second):
         daemon.update(*claim("laptop", "one"))
     wait_repaired(rig, second)
     assert not daemon.log.find("not in sync: timeout")
-    daemon.wait_log(f"target {second.name}: its transfer is slow")
     never.set()
     rig.wait_and_compare(daemon)
 
