@@ -11,7 +11,7 @@
 #
 # --once  do not wait for Enter between the steps, or for Ctrl-C at the end; this
 #         is the default without a terminal
-# --port  where ddns-mux listens on 127.0.0.1; default 5320
+# --port  where ddns-mux listens on 127.0.0.1; default 5452
 
 set -eu
 umask 077
@@ -22,7 +22,7 @@ copies=$build/unconfined
 zone=example.org
 reverse=2.0.192.in-addr.arpa
 host=127.0.0.1
-port=5320
+port=5452
 once=
 [ -t 0 ] && [ -t 1 ] || once=yes
 

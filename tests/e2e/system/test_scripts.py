@@ -54,6 +54,14 @@ def test_help_succeeds(run, script):
     assert done.returncode == 0 and f"sh tests/{script}" in done.stdout
 
 
+def test_demo_leaves_the_port_of_the_service_free(run):
+    """A reader of README may leave the demo running, or try it again later."""
+    port = re.search(r"default (\d+)", run("demo.sh --help").stdout)[1]
+    assert f"\nport={port}\n" in (ROOT / "tests/demo.sh").read_text()
+    assert f':{port}"' not in (
+        ROOT / "tests/unit/muxctl/expected/init").read_text()
+
+
 @pytest.mark.parametrize("script", ["check.sh", "demo.sh"])
 @pytest.mark.parametrize("stubs, reason", [
     ({}, "not Debian"), (WITHOUT_SUDO, "only root or a user of sudo")])
