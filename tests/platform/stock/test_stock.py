@@ -9,9 +9,9 @@ import shlex
 import pytest
 
 from harness.guides import guide
-from harness.guides.guide_site import (ADDRESSES, D2, DHCP4, DHCP4_CONF,
-                                       MUX_CONF, connect_kea, new_host,
-                                       packaged_dhcp, set_up_fan_out,
+from harness.guides.guide_site import (ADDRESSES, D2, D2_CONF, DHCP4,
+                                       DHCP4_CONF, MUX_CONF, connect_kea,
+                                       new_host, packaged_dhcp, set_up_fan_out,
                                        turn_on_sync)
 from harness.guides.server_steps import add_server, install_powerdns
 from harness.guides.site_check import answers, lease_answers
@@ -89,8 +89,12 @@ def reload_daemons(site):
     for section in "ADOPTING 1.1", "ADOPTING 4", "ADOPTING 6.1":
         for block in guide.section(section):
             for command in block.commands:
-                if "/etc/kea/" in command.script:
+                if re.search("/etc/kea/|genkey", command.script):
                     site.command(command, section)
+    # AppArmor lets Kea read the file with the secret of ADOPTING 1.1.
+    site.kea.run(f"cp -p {D2_CONF} /etc/kea/ddns.new && "
+                 "sed -i s/ddns.secret/dhcp.secret/ /etc/kea/ddns.new && "
+                 "runuser -u _kea -- kea-dhcp-ddns -t /etc/kea/ddns.new")
     site.edit(MUX_CONF, lambda old: old.replace(ADDRESSES["bind"], "bind"))
     site.kea.run("systemctl reload ddns-mux")
 
