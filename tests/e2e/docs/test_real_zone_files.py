@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
 """Checks what MAINTENANCE 2.4 and SERVERS 2.2 say about replacing and editing
-the file of a synced zone."""
+the file of a zone."""
 import contextlib
 import os
 import re
@@ -10,7 +10,9 @@ import pytest
 
 from harness.guides.adopting_steps import (BindSigning, InlineBindSigning,
                                            KnotSigning, PowerDnsSigning, owners)
-from harness.guides.guide_site import EMPTY_ZONE, compare, follows, holds
+from harness.guides.guide_site import (EMPTY_ZONE, compare, connect_kea,
+                                       follows, holds, new_host,
+                                       set_up_fan_out)
 from harness.guides.lived_in import NS1, NS2, PRIMARY, ROLE_RECORDS, records_at
 from harness.wait import eventually, wait_for
 
@@ -106,6 +108,26 @@ def test_zone_file_is_deployed_in_turn_and_at_once(empty_site, kind):
         assert_addresses(site, laptop=client.address, **content)
         client.release()
         site.wait_log("DHCP_DDNS_REMOVE_SUCCEEDED")
+
+
+@follows(fan_out="all")
+def test_repair_restores_the_leases_of_a_zone_without_sync(empty_site):
+    site = empty_site
+    set_up_fan_out(site)
+    connect_kea(site)
+    servers = [site.host("pdns-1"), site.host("pdns-2")]
+
+    def found():
+        return [holds(host, "laptop.example.org") for host in servers]
+    expected = [[new_host(site, "laptop").address]] * len(servers)
+    eventually(found, expected)
+    for host in servers:
+        deploy(host, "pdns")
+        site.kea.run("ddns-muxctl wait --timeout 60")
+    assert found() == [[], []]
+    site.check_status("OK")
+    site.kea.run("ddns-muxctl leases --repair --yes")
+    eventually(found, expected)
 
 
 @follows()
