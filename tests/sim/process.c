@@ -114,7 +114,8 @@ static bool
 has_memory(void)
 {
 	if (process_current == NULL ||
-	    !percent(process_current->malloc_failures))
+	    draw_from(&simulation.allocation_state) % 100 >=
+		process_current->malloc_failures)
 		return true;
 	errno = ENOMEM;
 	return false;
