@@ -58,14 +58,18 @@ query_rewrite_reveals_metadata(const struct conf *conf, const uint8_t *wire,
 	return false;
 }
 
-/* Returns whether the client may read the records of this owner. An unsigned
- * SOA query is forwarded with the target's key only to find the name's zone. */
+/* Returns whether the client may read a record. An unsigned SOA query is
+ * forwarded with the target's key only to find the name's zone. */
 static bool
-may_read(const struct request *req, const struct name *owner)
+may_read(const struct request *req, const struct rr *rr)
 {
 	if (req->has_tsig)
-		return zone_set_covers(&req->client->zones, owner);
-	return req->is_anonymous || name_is_subdomain(&req->msg.zone, owner);
+		return zone_set_covers(&req->client->zones, &rr->owner);
+	/* The response to an SOA query can also have aliases and addresses. */
+	if (req->is_from_stranger && rr->type != TYPE_SOA)
+		return false;
+	return req->is_anonymous ||
+	       name_is_subdomain(&req->msg.zone, &rr->owner);
 }
 
 size_t
@@ -88,8 +92,7 @@ query_rewrite_remove_foreign(const struct request *req, uint8_t *wire,
 		for (; kept[section] < msg.counts[section]; kept[section]++) {
 			writer.pos = reader.pos;
 			rr_read(&reader, &rr);
-			if (!rdata_is_meta_type(rr.type) &&
-			    !may_read(req, &rr.owner))
+			if (!rdata_is_meta_type(rr.type) && !may_read(req, &rr))
 				break;
 		}
 		if (kept[section] < msg.counts[section])
