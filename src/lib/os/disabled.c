@@ -10,48 +10,38 @@
 #include <unistd.h>
 
 #include "lib/base/log.h"
-#include "lib/os/out_file.h"
+#include "lib/os/state_file.h"
 
-/* Returns false if there is no state_dir. */
-static bool
-file_path(const struct conf *conf, char path[PATH_MAX])
+#define FILE_NAME "disabled"
+
+/* Reads up to size bytes, and returns their number. Warns of an error. */
+static size_t
+read_file(const struct conf *conf, char *text, size_t size)
 {
-	snprintf(path, PATH_MAX, "%s/disabled", conf->state_dir);
-	return conf->state_dir[0] != '\0';
-}
+	FILE *in = state_file_open(conf, FILE_NAME);
+	size_t len = in != NULL ? fread(text, 1, size, in) : 0;
 
-/* Reads up to size bytes. Returns their number, or -1 after a warning. */
-static ssize_t
-read_file(const char *path, char *text, size_t size)
-{
-	int fd = open(path, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
-	ssize_t len;
-
-	if (fd == -1 && (errno == ENOENT || errno == ENOTDIR))
-		return 0;
-	len = fd == -1 ? -1 : read(fd, text, size);
-	if (len == -1)
-		log_warn("%s: %s; all targets are enabled", path,
-		    strerror(errno));
-	if (fd != -1)
-		close(fd);
+	if (in != NULL ? ferror(in) : errno != ENOENT) {
+		log_warn("%s/" FILE_NAME ": %s; all targets are enabled",
+		    conf->state_dir, strerror(errno));
+		len = 0;
+	}
+	if (in != NULL)
+		(void)fclose(in);
 	return len;
 }
 
 target_set
 disabled_load(const struct conf *conf, bool *is_stale)
 {
-	char path[PATH_MAX], text[CONF_TARGETS_MAX * CONF_NAME_MAX + 1];
+	char text[CONF_TARGETS_MAX * CONF_NAME_MAX + 1];
 	const struct conf_target *target;
 	unsigned number = 0, invalid = 0;
 	target_set targets = TARGETS_EMPTY;
 	char *line, *end;
-	ssize_t len;
+	size_t len = read_file(conf, text, sizeof(text) - 1);
 
 	*is_stale = false;
-	if (!file_path(conf, path) ||
-	    (len = read_file(path, text, sizeof(text) - 1)) <= 0)
-		return TARGETS_EMPTY;
 	text[len] = '\n';
 	for (line = text; line < text + len; line = end + 1) {
 		end = memchr(line, '\n', (size_t)(text + len + 1 - line));
@@ -66,43 +56,37 @@ disabled_load(const struct conf *conf, bool *is_stale)
 		}
 	}
 	if (invalid != 0) {
-		log_warn("%s:%u: not the name of a target; ignored", path,
-		    invalid);
+		log_warn("%s/" FILE_NAME
+			 ":%u: not the name of a target; ignored",
+		    conf->state_dir, invalid);
 		*is_stale = true;
 	}
 	return targets;
 }
 
-/* Makes a rename durable, on file systems that support this. */
-static void
-sync_directory(const char *path)
-{
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
+/* The contents of the file. */
+struct contents {
+	const struct conf *conf;
+	target_set targets;
+};
 
-	if (fd == -1)
-		return;
-	(void)fsync(fd);
-	close(fd);
+static void
+print_names(FILE *out, const void *arg)
+{
+	const struct contents *contents = arg;
+	size_t t;
+
+	TARGETS_FOREACH (t, contents->targets)
+		fprintf(out, "%s\n", contents->conf->targets[t].name);
 }
 
 int
 disabled_save(const struct conf *conf, target_set targets)
 {
-	struct out_file file = {.is_durable = true};
-	char path[PATH_MAX];
-	FILE *out;
-	size_t t;
+	struct contents contents = {conf, targets};
+	struct out_file file = {0};
 
-	if (!file_path(conf, path))
-		return 0;
-	out = out_file_begin(path);
-	if (out != NULL) {
-		TARGETS_FOREACH (t, targets)
-			fprintf(out, "%s\n", conf->targets[t].name);
-	}
-	out_file_end(&file, "state_dir", path, out);
-	if (file.error == 0)
-		sync_directory(conf->state_dir);
+	(void)state_file_write(&file, conf, FILE_NAME, print_names, &contents);
 	return file.error;
 }
 
