@@ -61,7 +61,7 @@ create_children(struct generation *generation)
 		struct child *child = &generation->children[i];
 
 		child_init(child, i);
-		child->missed = generation->missed;
+		child->missed = &generation->env->missed;
 		child->conf = generation->conf;
 		child->problems = &generation->env->problems;
 		child->totals = totals_new(generation->conf);

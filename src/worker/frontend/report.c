@@ -98,7 +98,8 @@ report_is_valid(const struct report *report, const struct conf *conf)
 	case REPORT_KEY:
 		return report->key.error.cause < STAT_COUNT;
 	case REPORT_MISSED:
-		return is_valid_name(&report->missed.zone);
+		return report->missed.count > 0 &&
+		       is_valid_name(&report->missed.zone);
 	default:
 		return false;
 	}

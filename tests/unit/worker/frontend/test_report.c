@@ -35,7 +35,7 @@ static const struct row valid[] = {
     {"responses", {REPORT_TARGET_RESPONSES, .index = TARGETS - 1}},
     {"last key", {REPORT_KEY, .index = KEYS - 1}},
     {"key: last cause", {REPORT_KEY, .key.error.cause = STAT_COUNT - 1}},
-    {"missed", {REPORT_MISSED, TARGETS - 1, .missed.zone = NAME("\1x")}},
+    {"missed", {REPORT_MISSED, TARGETS - 1, .missed = {1, NAME("\1x")}}},
     {"health: last state", {REPORT_HEALTH, .health.state = PROBE_DOWN}},
     {"health: last target",
 	{REPORT_HEALTH, .health.result.target = TARGETS - 1}},
@@ -67,11 +67,12 @@ static const struct row invalid[] = {
     {"responses: index", {REPORT_TARGET_RESPONSES, .index = TARGETS}},
     {"key: index", {REPORT_KEY, .index = KEYS}},
     {"key: cause", {REPORT_KEY, .key.error.cause = STAT_COUNT}},
-    {"missed: index", {REPORT_MISSED, TARGETS, .missed.zone = NAME("\1x")}},
+    {"missed: index", {REPORT_MISSED, TARGETS, .missed = {1, NAME("\1x")}}},
+    {"missed: none", {REPORT_MISSED, .missed = {0, NAME("\1x")}}},
     {"missed: no name", {REPORT_MISSED, .missed.count = 1}},
-    {"missed: no root label", {REPORT_MISSED, .missed.zone = NAME("\2x")}},
-    {"missed: trailing octet", {REPORT_MISSED, .missed.zone = NAME("\1x\0")}},
-    {"missed: pointer", {REPORT_MISSED, .missed.zone = NAME("\1x\300")}},
+    {"missed: no root label", {REPORT_MISSED, .missed = {1, NAME("\2x")}}},
+    {"missed: trailing octet", {REPORT_MISSED, .missed = {1, NAME("\1x\0")}}},
+    {"missed: pointer", {REPORT_MISSED, .missed = {1, NAME("\1x\300")}}},
     {"health: state", {REPORT_HEALTH, .health.state = PROBE_DOWN + 1}},
     {"health: target", {REPORT_HEALTH, .health.result.target = TARGETS}},
     {"health: name", {REPORT_HEALTH, .health.result.zone = NAME("\7x")}},
@@ -98,16 +99,16 @@ static struct child child;
 static int
 set_up(void **state)
 {
-	static struct missed_updates missed[TARGETS];
+	static struct missed_list missed;
 	static struct problem_list problems;
 	struct build *b = build_new(TARGETS, KEYS);
 
 	*state = b;
-	memset(missed, 0, sizeof(missed));
+	missed.count = 0;
 	problems.count = 0;
 	child = (struct child){.conf = &b->conf,
 	    .totals = totals_new(&b->conf),
-	    .missed = missed,
+	    .missed = &missed,
 	    .problems = &problems};
 	assert_non_null(child.totals);
 	assert_true(zone_health_init(&child.zones, child.conf, 0));
@@ -148,7 +149,7 @@ test_invalid_reports_change_nothing(void **state)
 		    sizeof(before));
 		check_row(row->name, build_same(child.totals, untouched));
 		check_row_int(row->name, child.problems->count, 0);
-		check_row_int(row->name, child.missed[0].count, 0);
+		check_row_int(row->name, child.missed->count, 0);
 	}
 	totals_free(untouched);
 }
