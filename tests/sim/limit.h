@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The exceptions to the oracle's promises. Each needs a combination of faults:
- * in a run with ordinary faults (fault.h), none is accepted.
+ * in a run with ordinary faults (fault.h), only L13 is accepted.
  */
 #ifndef SIM_LIMIT_H
 #define SIM_LIMIT_H
@@ -20,7 +20,7 @@
 	X(WHOLE_NAME, "L4 whole-name") \
 	/* An edit is undone if its target has missed a write of the RRset. */ \
 	X(EDIT_BEHIND, "L5 edit-behind") \
-	/* An edit of another target may spread before it is undone. */ \
+	/* An edit of another target may spread before it is pinned. */ \
 	X(STRAY_EDIT, "L6 stray-edit") \
 	/* An edit may be undone if the source changes before it is copied. */ \
 	X(SOURCE_MOVED, "L7 source-moved") \
@@ -33,7 +33,9 @@
 	/* A target that has lost a write is in sync until it is compared. */ \
 	X(UNNOTICED, "L11 unnoticed") \
 	/* Over UDP, a slow target that loses datagrams stays unverified. */ \
-	X(SLOW_UDP, "L12 slow-udp")
+	X(SLOW_UDP, "L12 slow-udp") \
+	/* By an outdated summary, a deletion on the source is a conflict. */ \
+	X(OLD_SUMMARY, "L13 old-summary")
 
 /* Whether a promise is kept. Between the two extremes are the limits. */
 enum verdict {

@@ -1,0 +1,259 @@
+/* SPDX-License-Identifier: ISC */
+#include "stray.h"
+
+#include "support.h"
+#include "daemon.h"
+
+/* The times of the last events at one name. 0 is never. */
+static struct events {
+	uint64_t changed_us; /* by anything, on any target */
+	uint64_t written_us; /* by a mux */
+	uint64_t edited_us[SERVERS];
+	uint64_t equal_us[DAEMONS]; /* the start of a pass that found it so */
+	bool was_stray; /* it was ever edited elsewhere than on the source */
+	/* The one target whose records must stay, or NULL. */
+	const struct server *protected;
+} events[ZONES][NAMES];
+
+static struct damage {
+	uint64_t any_us;
+	uint64_t running_us[SERVERS]; /* without a restart of the server */
+} damages[ZONES];
+
+void
+stray_reset(void)
+{
+	memset(events, 0, sizeof(events));
+	memset(damages, 0, sizeof(damages));
+}
+
+static bool
+is_equal(unsigned zone, unsigned name)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		if (!zone_nodes_eq(&s->zones[zone].nodes[name],
+			&servers[0].zones[zone].nodes[name]))
+			return false;
+	}
+	return true;
+}
+
+/* Returns when a mux began its last pass, if that has compared all targets and
+ * left nothing to repair. Otherwise returns 0. */
+static uint64_t
+find_complete_pass(const struct daemon *d, unsigned zone)
+{
+	uint64_t pass_us = daemon_status(d, zone, 0)->pass_us;
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		const struct sync_status *status;
+
+		if (!daemon_has_target(d, s->index))
+			return 0;
+		status = daemon_status(d, zone, s->index);
+		if (status->pass_us != pass_us ||
+		    (status->state != SYNC_IN_SYNC &&
+			status->state != SYNC_CONFLICT))
+			return 0;
+	}
+	return pass_us;
+}
+
+static void
+note_pass(const struct daemon *d, unsigned zone)
+{
+	uint64_t pass_us = find_complete_pass(d, zone);
+	unsigned name;
+
+	for (name = 0; name < NAMES; name++) {
+		struct events *at = &events[zone][name];
+
+		if (pass_us > at->changed_us &&
+		    pass_us > at->equal_us[d->index] && is_equal(zone, name))
+			at->equal_us[d->index] = pass_us;
+	}
+}
+
+void
+stray_note_passes(void)
+{
+	unsigned i, zone;
+
+	for (i = 0; i < world.ndaemons; i++) {
+		for (zone = 0; zone < world.nzones; zone++) {
+			if (zone != PLAIN_ZONE)
+				note_pass(&daemons[i], zone);
+		}
+	}
+}
+
+/* Returns the targets that have a DHCID record at a name. */
+static target_set
+find_leased(unsigned zone, unsigned name)
+{
+	target_set leased = TARGETS_EMPTY;
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		if (s->zones[zone].nodes[name].rrsets[RRSET_DHCID].values != 0)
+			targets_add(&leased, s->index);
+	}
+	return leased;
+}
+
+/* Returns true if two names have one digest in a summary. */
+static bool
+share_group(unsigned zone, unsigned one, unsigned other)
+{
+	return zone_name(zone, STAMPS + one)->data[1] ==
+	       zone_name(zone, STAMPS + other)->data[1];
+}
+
+/* Returns true if each mux has found the names of a group equal since they last
+ * changed. */
+static bool
+is_known(unsigned zone, unsigned name)
+{
+	unsigned other, i;
+
+	for (other = 0; other < NAMES; other++) {
+		const struct events *at = &events[zone][other];
+
+		for (i = 0; i < world.ndaemons; i++) {
+			if (share_group(zone, name, other) &&
+			    at->equal_us[i] <= at->changed_us)
+				return false;
+		}
+	}
+	return true;
+}
+
+/* Any further change ends the promise for a name, and for its group (L6). */
+static void
+note_change(unsigned zone, unsigned name)
+{
+	unsigned other;
+
+	events[zone][name].changed_us = clock_now.now_us;
+	for (other = 0; other < NAMES; other++) {
+		if (share_group(zone, name, other))
+			events[zone][other].protected = NULL;
+	}
+}
+
+void
+stray_note_edit(const struct history *h, const struct server *s,
+    const struct server *source)
+{
+	struct events *at = &events[h->zone][h->name];
+	/* An edit can have several RRsets. */
+	bool is_protected = at->protected == s || is_known(h->zone, h->name);
+	bool is_leased = !targets_is_empty(find_leased(h->zone, h->name));
+
+	note_change(h->zone, h->name);
+	at->edited_us[s->index] = clock_now.now_us;
+	at->was_stray |= s != source;
+	if (is_protected && source != NULL && s != source && !is_leased &&
+	    !world_has(FAULT_SOURCE))
+		at->protected = s;
+}
+
+void
+stray_note_damage(const struct server *s, unsigned zone)
+{
+	unsigned name;
+
+	damages[zone].any_us = clock_now.now_us;
+	if (s->is_running)
+		damages[zone].running_us[s->index] = clock_now.now_us;
+	for (name = 0; name < NAMES; name++)
+		note_change(zone, name);
+}
+
+void
+stray_note_decision(unsigned zone, unsigned name)
+{
+	note_change(zone, name);
+}
+
+/* Returns true if new lacks a record of a target that no other has. */
+static bool
+deletes_own_record(const struct server *s, unsigned zone, unsigned name,
+    const struct zone_node *new)
+{
+	const struct server *other;
+	const struct history *h;
+
+	TYPES_FOREACH (h, zone, name) {
+		unsigned own = history_data(h, s).values;
+
+		SERVERS_FOREACH (other, zone) {
+			if (other != s)
+				own &= ~(unsigned)history_data(h, other).values;
+		}
+		if ((own & ~(unsigned)new->rrsets[h->rrset].values) != 0)
+			return true;
+	}
+	return false;
+}
+
+/* Returns true if a write has a client's update, or purges the stamp. */
+static bool
+is_update_or_purge(const struct zone_node *old, const struct zone_node *new)
+{
+	uint64_t newest = zone_newest(new);
+
+	return new->stamp.len == 0 ||
+	       (newest > zone_newest(old) && newest % 2 == 0);
+}
+
+void
+stray_check_write(const struct server *s, unsigned zone, unsigned name,
+    const struct zone_node *new)
+{
+	struct events *at = &events[zone][name];
+	const struct server *protected = at->protected;
+	bool is_excuse = is_update_or_purge(&s->zones[zone].nodes[name], new);
+
+	note_change(zone, name);
+	at->written_us = clock_now.now_us;
+	/* An edit version, or its repair, excuses nothing. */
+	if (is_excuse || protected == NULL)
+		return;
+	at->protected = protected;
+	if (s == protected && deletes_own_record(s, zone, name, new))
+		fail("a stray record is deleted: %c%u on target %u", 'a' + zone,
+		    name, s->index);
+}
+
+enum verdict
+stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
+    unsigned name)
+{
+	const struct events *at = &events[zone][name];
+	uint64_t equal_us = at->equal_us[daemon];
+	bool is_source = daemon_names(&daemons[daemon], s->index, zone);
+	target_set leased = find_leased(zone, name);
+
+	/* A pinned copy would not follow its lease. */
+	if (targets_contain(leased, s->index))
+		return VERDICT_BROKEN;
+	/* A zone file has been loaded into the running source. */
+	if (!server_is_current(s, zone))
+		return is_source && damages[zone].running_us[s->index] != 0
+			   ? LIMIT_NO_VERSION
+			   : VERDICT_BROKEN;
+	if (at->edited_us[s->index] > equal_us &&
+	    (!is_source || !targets_is_empty(leased)))
+		return VERDICT_KEPT;
+	/* A restore can bring back what an edit on that target had deleted. */
+	if (damages[zone].any_us > equal_us)
+		return at->was_stray ? VERDICT_KEPT : LIMIT_NO_VERSION;
+	if (!is_source && at->written_us > equal_us &&
+	    daemons[daemon].changed_us > equal_us)
+		return LIMIT_OLD_SUMMARY;
+	return VERDICT_BROKEN;
+}
