@@ -214,6 +214,11 @@ class Rig:
     def daemon(self, **settings):
         return self.stack.enter_context(Daemon(self, **settings))
 
+    def restart(self, daemon, **changes):
+        """Returns a new ddns-mux with the settings of one that has ended."""
+        return self.daemon(
+            **{**daemon.settings, "control_socket": True, **changes})
+
     def default_daemon(self, sync=False, groups=None, keys=CLIENT_KEYS,
                        **settings):
         """A plain Mux, with the default limits and timeouts, and without links.
