@@ -226,8 +226,7 @@ def test_edit_of_a_recent_lease_is_a_conflict_after_a_restore(rig):
     rig.wait_and_compare(daemon)
 
 
-def test_page_from_before_a_join_counts_as_a_backup(rig):
-    """At the second attempt, the page is reloaded, as doc/FAQ.md advises."""
+def test_record_that_is_added_to_a_page_from_before_a_join_is_kept(rig):
     daemon, first = start_alone(rig, "api-pdns")
     plotter = {(f"plotter.{FORWARD}", "A"): (3600, {"192.0.2.8"})}
     page = first.read()
@@ -235,9 +234,9 @@ def test_page_from_before_a_join_counts_as_a_backup(rig):
     daemon.reload()
     daemon.wait()
     first.save({**page, **plotter})
-    rig.wait_and_compare(daemon)
-    daemon.wait_log("removed: plotter")
-    first.save({**first.read(), **plotter})
+    daemon.verify()
+    daemon.wait_state(first, "conflict")
+    daemon.sync_from(first, ("--yes", "--name", f"plotter.{FORWARD}"))
     rig.control.edit(f"add {PLOTTER.strip()}")
     rig.wait_and_compare(daemon)
 

@@ -29,12 +29,12 @@ def load_truncated_zone(server):
     load_zone(server, "\n".join(lines[:30]) + "\n")
 
 
-@pytest.mark.parametrize("lose", [
-    functools.partial(load_zone, records=STATIC.replace(
-        "192.0.2.25", "192.0.2.24") + "retired A 192.0.2.1\n"),
-    delete_all_addresses, load_truncated_zone],
+@pytest.mark.parametrize("lose,reason", [
+    (functools.partial(load_zone, records=STATIC.replace(
+        "192.0.2.25", "192.0.2.24") + "retired A 192.0.2.1\n"), "is different"),
+    (delete_all_addresses, NO_RIGHT), (load_truncated_zone, NO_RIGHT)],
     ids=["old-zone-file", "all-addresses", "truncated-load"])
-def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
+def test_loss_on_the_source_is_held_for_the_operator(rig, lose, reason):
     """It stays held when new leases have made it a small part of the zone."""
     daemon, source, healthy = rig.quick_start("pdns", "pdns",
                                               records=STATIC + LEASES)
@@ -42,15 +42,15 @@ def test_loss_on_the_source_is_held_for_the_operator(rig, lose):
     daemon.wait()
     lose(source)
     daemon.ctl("verify")
-    daemon.wait_reason(source, NO_RIGHT)
-    assert NO_RIGHT in " ".join(daemon.ctl("status", status=1).split())
+    daemon.wait_reason(source, reason)
+    assert reason in " ".join(daemon.ctl("status", status=1).split())
 
     for first in range(0, 900, 300):
         daemon.update(*(f"add new{first + n} 60 A 192.0.2.1"
                         for n in range(300)))
     daemon.reload()
     daemon.verify()
-    assert NO_RIGHT in daemon.status(source)["reason"]
+    assert reason in daemon.status(source)["reason"]
     assert data(healthy) == data(rig.control)
     daemon.sync_from(healthy)
     assert_edits_are_replicated(rig, daemon, source)
