@@ -21,6 +21,9 @@
 #include "lib/conf/conf.h"
 #include "lib/conf/conf_key_file.h"
 
+/* The def_text of a list that stays empty if it has only this word. */
+#define CONF_UNSET_LIST "\"default\""
+
 /* Printed instead of a secret: "secret not shown" in base64. */
 #define CONF_PLACEHOLDER "c2VjcmV0IG5vdCBzaG93bg=="
 

@@ -119,6 +119,20 @@ conf_setting_items(const struct conf_setting *def, const void *base,
 	return items;
 }
 
+/* Returns whether a list has only the word that stands for an unset one. */
+static bool
+is_unset(const struct conf_setting *def, const config_setting_t *value,
+    size_t count)
+{
+	const char *text;
+
+	if (count != 1 || def->def_text == NULL ||
+	    strcmp(def->def_text, CONF_UNSET_LIST) != 0)
+		return false;
+	text = config_setting_get_string(conf_setting_item(value, 0));
+	return text != NULL && strcmp(text, "default") == 0;
+}
+
 static void
 read_list(struct conf_ctx *ctx, const struct conf_setting *def,
     const config_setting_t *value, void *base)
@@ -132,7 +146,7 @@ read_list(struct conf_ctx *ctx, const struct conf_setting *def,
 		conf_diag_error(ctx, value,
 		    "\"%s\" has %zu values, more than %u", def->name, n,
 		    def->max);
-	if (n == 0 || n > def->max)
+	if (n == 0 || n > def->max || is_unset(def, value, n))
 		return;
 	if (!def->is_inline) {
 		char *array = conf_setting_alloc(ctx, value, n, def->item_size);
