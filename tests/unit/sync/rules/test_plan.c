@@ -285,6 +285,7 @@ test_pins(void **state)
 			check_row_int(row->name, p.plan.findings[t].conflicts,
 			    targets_contain(row->conflicts, t));
 		free_passes(&p);
+		name_sums_free(&baseline.sums);
 	}
 }
 
