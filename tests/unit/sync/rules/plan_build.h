@@ -1,5 +1,6 @@
 /* SPDX-License-Identifier: ISC */
-/* Plans passes over a zone with one name, in the notation of sync_build.h. */
+/* Plans passes over a zone with one name, in the notation of sync_build.h. A
+ * record such as "n1" belongs to a neighbour in the summary's group. */
 #ifndef UNIT_SYNC_PLAN_BUILD_H
 #define UNIT_SYNC_PLAN_BUILD_H
 
@@ -34,13 +35,26 @@ struct copy {
 /* The last pass, and what passes remember. */
 struct passes {
 	size_t source;
-	target_set uninterrupted, disabled;
+	target_set uninterrupted, connected, disabled;
 	struct diff_baseline *baseline; /* or NULL */
+	const struct summary *summary; /* or NULL */
 	struct diff diff;
 	struct plan plan;
 	struct edit_state edits;
 	target_set witnesses[CONF_TARGETS_MAX];
 };
+
+static inline void
+transfer_copy(struct diff *diff, size_t target, const struct copy *copy)
+{
+	struct name neighbour = name_of("n2.example.test");
+	const char *text;
+
+	transfer_host(diff, target, copy->stamp, "");
+	for (text = copy->records; *text != '\0'; text += 2 + (text[2] == ' '))
+		transfer_rr(diff, target,
+		    rr_of(*text == 'n' ? &neighbour : &sync_host, text));
+}
 
 /* Transfers the copies into diff. Returns the targets that are not down. */
 static inline target_set
@@ -54,12 +68,12 @@ transfer_copies(struct diff *diff, const struct copy copies[COPIES])
 			continue;
 		targets_add(&read, t);
 		diff->markers[t] = copies[t].marker;
-		transfer_host(diff, t, copies[t].stamp, copies[t].records);
+		transfer_copy(diff, t, &copies[t]);
 	}
 	if (!diff_end_first(diff, read))
 		abort();
 	TARGETS_FOREACH (t, diff->count > 0 ? read : TARGETS_EMPTY)
-		transfer_host(diff, t, copies[t].stamp, copies[t].records);
+		transfer_copy(diff, t, &copies[t]);
 	diff_end_second(diff, read);
 	return read;
 }
@@ -74,12 +88,14 @@ plan_pass(struct passes *p, const struct copy copies[COPIES])
 	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++)
 		targets_add(&targets, t);
 	diff_free(&p->diff);
-	p->diff = (struct diff){.zone = &sync_zone, .baseline = p->baseline};
+	p->diff = (struct diff){
+	    .zone = &sync_zone, .baseline = p->baseline, .summary = p->summary};
 	read = transfer_copies(&p->diff, copies);
 	p->plan = (struct plan){.targets = targets,
 	    .enabled = targets_without(targets, p->disabled),
 	    .edit_source = p->source,
 	    .uninterrupted = p->uninterrupted,
+	    .connected = p->connected,
 	    .edits = &p->edits,
 	    .witnesses = p->witnesses};
 	memset(p->plan.in_flight_above, 0xff, sizeof(p->plan.in_flight_above));

@@ -72,6 +72,16 @@ test_right_is_granted_and_lost(void **state)
 		.right = RIGHT_NONE},
 	    {"no grant during a fill", {{FILLING, "", ""}, {CURRENT, "", ""}},
 		.right = RIGHT_NONE},
+	    {"no grant with a malformed stamp",
+		{{CURRENT, "", ""}, {CURRENT, "!", ""}}, .right = RIGHT_NONE},
+	    {"no grant with a conflict beside a pin",
+		{{CURRENT, "", "a1"}, {CURRENT, "", ""}, {CURRENT, PIN, "a2"}},
+		.right = RIGHT_NONE},
+	    {"grant beside a pin", {{CURRENT, "", ""}, {CURRENT, PIN, "a1"}},
+		RIGHT_NONE, .flagged = ONLY_SOURCE},
+	    {"grant beside its own pin",
+		{{CURRENT, PIN, "a1"}, {CURRENT, "", ""}}, RIGHT_NONE,
+		.flagged = ONLY_SOURCE},
 	    {"grant", {{CURRENT, "", ""}, {CURRENT, "", ""}}, RIGHT_NONE,
 		.flagged = ONLY_SOURCE},
 	    {"edit", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, RIGHT_HELD,
@@ -237,6 +247,198 @@ test_version_of_an_edit(void **state)
 		    row->stamp == NULL ||
 			stamp_is(&p.diff.names->raise.stamp, row->stamp));
 		free_passes(&p);
+	}
+}
+
+#define LEASE "a40 z40"
+#define NEW_LEASE "a50 z50"
+
+/* A pass finds all targets equal, and the next one finds the copies. */
+static const struct kept_row {
+	const char *name;
+	const char *stamp, *records; /* in the first pass */
+	struct copy copies[COPIES];
+	target_set pinned;
+	target_set after_restart; /* pinned by the summary alone */
+	target_set undone;
+} kept_rows[] = {
+    /* Another target is edited. */
+    {"added", "", "", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, 2,
+	.after_restart = 2},
+    {"changed", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "a2"}}, 2,
+	.after_restart = 2},
+    {"its TTL", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "A1"}}, 2,
+	.after_restart = 2},
+    {"at a stamped name", "a50", "a1",
+	{{FLAGGED, "a50", "a1"}, {CURRENT, "a50", "a1 a2"}}, 2,
+	.after_restart = 2},
+    {"on one of three", "", "a1",
+	{{FLAGGED, "", "a1"}, {CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 4,
+	.after_restart = 4},
+    {"on two of three", "", "",
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}, {CURRENT, "", "a1"}}, 6,
+	.after_restart = 6},
+    {"a third is down", "", "", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}, DOWN},
+	2, .after_restart = 2},
+    {"the source has no right", "", "",
+	{{CURRENT, "", ""}, {CURRENT, "", "a1"}}, 2, .after_restart = 2},
+    {"both sides", "", "a1", {{FLAGGED, "", "a2"}, {CURRENT, "", "a3"}},
+	.pinned = 2},
+    {"it has missed an update", "", "a1",
+	{{FLAGGED, "a50", "a2"}, {CURRENT, "", "a3"}}, .pinned = 2},
+    {"the source has missed an update", "", "a1",
+	{{FLAGGED, "", "a1"}, {CURRENT, "t50", "a1 a2 t1"}}, 2,
+	.after_restart = 2},
+    {"the source has changed a neighbour", "", "n1",
+	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n1"}}, 2, .after_restart = 2},
+    {"the neighbour is edited too", "", "n1",
+	{{FLAGGED, "", "n1"}, {CURRENT, "", "a1 n2"}}, 2, .after_restart = 2},
+    {"only the baseline vouches for the source", "", "a1 n1",
+	{{FLAGGED, "", "a1 n2"}, {CURRENT, "t50", "a1 a2 t1 n2"}}, .pinned = 2},
+    {"no target vouches for the group", "", "n1",
+	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n2"}}, .pinned = 2},
+
+    {"deleted", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
+	.undone = 2},
+    {"one record is deleted", "", "a1 a2",
+	{{FLAGGED, "", "a1 a2"}, {CURRENT, "", "a1 a2"}, {CURRENT, "", "a1"}},
+	.undone = 4},
+    {"beside a lease", LEASE, "a1 z1",
+	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, LEASE, "a1 t1 z1"}}, .undone = 2},
+    {"a missed lease replaces it", "", "",
+	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a2"}}, .undone = 2},
+    {"a missed lease agrees with it", "", "",
+	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a1"}}, .pinned = 0},
+    {"the source is down", "", "",
+	{DOWN, {CURRENT, "", ""}, {CURRENT, "", "a1"}}, .pinned = 0},
+    {"the source has a malformed stamp", "", "",
+	{{FLAGGED, "!", ""}, {CURRENT, "", ""}, {CURRENT, "", "a1"}},
+	.pinned = 0},
+    /* A restart forgets that the right was taken. */
+    {"it is the source of another mux", "", "",
+	{{CURRENT, "", ""}, {FLAGGED, "", "a1"}}, .after_restart = 2},
+
+    /* Another target is behind. */
+    {"a missed update", "", "a1", {{FLAGGED, "a50", "a2"}, {CURRENT, "", "a1"}},
+	.pinned = 0},
+    {"a recent backup", "a50", "a2",
+	{{FLAGGED, "a50", "a2"}, {CURRENT, "a40", "a1"}}, .pinned = 0},
+    {"an old backup", "", "a2", {{FLAGGED, "", "a2"}, {RESTORED, "", "a1"}},
+	.pinned = 0},
+
+    /* The source is edited, or behind. */
+    {"changed on the source", "", "a1",
+	{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}}, .pinned = 0},
+    {"deleted on the source", "", "a1",
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, .pinned = 0},
+    {"deleted with a neighbour", "", "a1 n1",
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1 n1"}}, .pinned = 0},
+    {"repeated on one of two others", "", "",
+	{{FLAGGED, "", "a1"}, {CURRENT, "", "a1"}, {CURRENT, "", ""}},
+	.pinned = 0},
+    {"a lease is deleted on the source", LEASE, "a1 z1",
+	{{FLAGGED, LEASE, ""}, {CURRENT, LEASE, "a1 z1"}}, .pinned = 0},
+    {"the source and a third are behind", "", "a1",
+	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}, {CURRENT, "", "a1"}},
+	.pinned = 0},
+    {"the others differ at a higher version", "", "a1",
+	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}, {CURRENT, "a50", "a3"}},
+	.pinned = 0},
+    {"a lease elsewhere", "", "",
+	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 1},
+    {"a lease of another type", "", "",
+	{{FLAGGED, "", "t1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 0},
+    {"an update without a lease", "", "",
+	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}}, .pinned = 0},
+    {"a lease that has ended", "", "",
+	{{FLAGGED, "", "a1"}, {CURRENT, "*50", ""}, {CURRENT, LEASE, "a2 z1"}},
+	.pinned = 0},
+    {"the source has the lease", LEASE, "a1 z1",
+	{{FLAGGED, LEASE, "a3 z1"}, {CURRENT, NEW_LEASE, "a2 z1"}},
+	.pinned = 0},
+    {"a lease follows an update", "", "",
+	{{FLAGGED, "a40", "a1"}, {CURRENT, NEW_LEASE, "a2 z1"}}, .pinned = 0},
+    {"a lease follows an old record", "", "a1",
+	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 0},
+
+    /* The source has an old marker. After a restart, that is a restore. */
+    {"added to an old file", "", "",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", ""}}, .pinned = 1},
+    {"old file: a larger RRset", "", "a1",
+	{{RESTORED_FLAGGED, "", "a1 a2"}, {CURRENT, "", "a1"}}, .pinned = 1},
+    {"old file: another type is outdated", "", "t2",
+	{{RESTORED_FLAGGED, "", "a1 t1"}, {CURRENT, "", "t2"}}, .pinned = 1},
+    {"old file: another backup differs", "", "",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", ""}, {RESTORED, "", "a2"}},
+	.pinned = 1},
+    {"old file: an outdated RRset", "", "a2",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", "a2"}}, .pinned = 0},
+    {"old file: a lease", "", "",
+	{{RESTORED_FLAGGED, "", "a1 z1"}, {CURRENT, "", ""}}, .pinned = 0},
+    {"old file: a recent deletion", "a21", "",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "a21", ""}}, .pinned = 0},
+    {"old file: the same version", "", "",
+	{{RESTORED_FLAGGED, "*20", "a1"}, {CURRENT, "", ""}}, .pinned = 0},
+};
+
+/* What is left of the first pass in the second. */
+enum memory { MEMORY_ALL, MEMORY_SUMMARY, MEMORY_NONE };
+
+static void
+check_kept(const struct kept_row *row, enum memory memory)
+{
+	struct copy before[COPIES] = {{FLAGGED, row->stamp, row->records}};
+	struct diff_baseline baseline = {.targets = ONLY_SOURCE};
+	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
+	struct passes p = {
+	    .source = SOURCE, .baseline = &baseline, .summary = &summary};
+	const target_set expected[] = {row->pinned, row->after_restart, 0};
+	target_set pinned = 0, undone = 0;
+	char text[80];
+	size_t i;
+
+	snprintf(text, sizeof(text), "%s, memory %d", row->name, memory);
+	for (i = 1; i < COPIES && row->copies[i].stamp != NULL; i++) {
+		before[i] = (struct copy){CURRENT, row->stamp, row->records};
+		targets_add(&baseline.targets, i);
+	}
+	plan_pass(&p, before);
+	if (memory != MEMORY_NONE)
+		summary_renew(&summary, p.diff.summaries, p.plan.read, SOURCE,
+		    true);
+	if (memory == MEMORY_ALL)
+		p.connected = p.plan.read;
+	else
+		baseline.is_set = p.edits.was_held = false;
+
+	plan_pass(&p, row->copies);
+	for (i = 0; i < p.diff.count; i++) {
+		struct diff_name *n = &p.diff.names[i];
+
+		pinned |= n->pinned;
+		/* Only a write that succeeds undoes anything. */
+		check_row_int(text,
+		    edit_find_undone(&p.plan.edit_view, &p.diff, n), 0);
+		n->repair.written = n->repair.targets;
+		n->raise.written = n->raise.targets;
+		undone |= edit_find_undone(&p.plan.edit_view, &p.diff, n);
+	}
+	check_row_int(text, pinned, expected[memory]);
+	check_row_int(text, undone, memory == MEMORY_ALL ? row->undone : 0);
+	free_passes(&p);
+	name_sums_free(&baseline.sums);
+}
+
+static void
+test_edits_that_are_kept(void **state)
+{
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(kept_rows); i++) {
+		check_kept(&kept_rows[i], MEMORY_ALL);
+		check_kept(&kept_rows[i], MEMORY_SUMMARY);
+		check_kept(&kept_rows[i], MEMORY_NONE);
 	}
 }
 
@@ -490,6 +692,8 @@ test_unchanged_source_may_be_restored_with_the_daemon(void **state)
 	    {FLAGGED, "", "a1"}, {CURRENT, "", "a1"}};
 	static const struct copy after[COPIES] = {
 	    {FLAGGED, "", "a1"}, {CURRENT, "a30+", "a2"}};
+	static const struct copy edited[COPIES] = {
+	    {FLAGGED, "", "a3"}, {CURRENT, "a30+", "a2"}};
 	struct diff_baseline baseline = {.targets = targets_below(2)};
 	struct passes p = {.source = SOURCE,
 	    .uninterrupted = ONLY_SOURCE,
@@ -499,6 +703,8 @@ test_unchanged_source_may_be_restored_with_the_daemon(void **state)
 	plan_pass(&p, before);
 	plan_pass(&p, after);
 	assert_int_equal(p.diff.names->verdict, NAME_BEHIND);
+	plan_pass(&p, edited);
+	assert_int_equal(p.diff.names->verdict, NAME_EDITED_AGAIN);
 	free_passes(&p);
 	name_sums_free(&baseline.sums);
 }
@@ -540,6 +746,7 @@ main(void)
 	    cmocka_unit_test(test_right_is_moved),
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version_of_an_edit),
+	    cmocka_unit_test(test_edits_that_are_kept),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
