@@ -1,0 +1,213 @@
+/* SPDX-License-Identifier: ISC */
+/* What the summary of a zone remembers, and its stored digests. */
+#include "sync/rules/summary.h"
+
+#include "check.h"
+#include "sync_build.h"
+
+#define TARGETS 2
+
+static struct name_hash
+hash_of(const struct name *name)
+{
+	struct name_hash hash;
+
+	assert_true(metadata_hash(name, &hash));
+	return hash;
+}
+
+static void
+add_name(struct summary_sums *sums, const struct name *name,
+    const char *records)
+{
+	struct name_hash hash = hash_of(name);
+
+	summary_begin_name(sums);
+	for (; *records != '\0'; records += 2 + (records[2] == ' ')) {
+		struct rr rr = rr_of(name, records);
+
+		summary_add(sums, &hash, &rr);
+	}
+}
+
+/* The rows are successive passes. The apex is in another group. */
+static void
+check_passes(size_t source)
+{
+	static const struct row {
+		const char *name;
+		const char *source, *other; /* NULL: it is down */
+		const char *kept; /* NULL: the group is unknown */
+	} rows[] = {
+	    {"never equal", "a1", "a2", NULL},
+	    {"never compared", "a1", NULL, NULL},
+	    {"equal", "a1", "a1", "a1"},
+	    {"the other is edited", "a1", "a2", "a1"},
+	    {"the other is down", "a1", NULL, "a1"},
+	    {"the source is edited", "a2", "a1", NULL},
+	    {"copied, unseen, and reverted", "a1", "a2", NULL},
+	    {"equal again", "a1", "a1", "a1"},
+	    {"both are edited alike", "a1 t1", "t1 a1", "a1 t1"},
+	    {"edited while the other is down", "A1 t1", NULL, NULL},
+	    {"empty", "", "", ""},
+	    {"a lease on the source", "a1 z1", "", ""},
+	    {"different leases", "z1 a1", "a2 z2 t1", ""},
+	};
+	struct name_hash host = hash_of(&sync_host), apex = hash_of(&sync_zone);
+	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
+	const struct row *row;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct summary_sums sums[TARGETS] = {0}, kept = {0};
+		bool is_complete = row->other != NULL;
+
+		add_name(&sums[source], &sync_host, row->source);
+		add_name(&sums[1 - source], &sync_host,
+		    is_complete ? row->other : row->source);
+		summary_renew(&summary, sums,
+		    is_complete ? targets_below(TARGETS) : targets_only(source),
+		    source, is_complete);
+		add_name(&kept, &sync_host, row->kept != NULL ? row->kept : "");
+		check_row_int(row->name,
+		    summary_matches(&summary, &kept, &host, 0),
+		    row->kept != NULL);
+		check_row_int(row->name, summary.groups[0] == SUMMARY_UNKNOWN,
+		    row->kept == NULL);
+		check_row(row->name,
+		    summary_matches(&summary, &kept, &apex, 0));
+		check_row(row->name,
+		    !summary_matches(&summary, &kept, &apex, 2));
+	}
+}
+
+static void
+test_summary_follows_the_source(void **state)
+{
+	(void)state;
+	check_passes(0);
+	check_passes(1);
+}
+
+static size_t
+random_below(size_t limit)
+{
+	static uint64_t x = 88172645463325252;
+
+	x ^= x << 13;
+	x ^= x >> 7;
+	x ^= x << 17;
+	return x % limit;
+}
+
+/* There are more names than groups, so leases share a group with others. */
+static void
+test_leases_and_the_order_of_names_do_not_count(void **state)
+{
+	enum { NAMES = 100, ROUNDS = 20 };
+	static const char *const leases[] = {
+	    "z1", "z1 a1 t1", "a1 z1 t1", "a1 t1 z1", "z1 a1 z2"};
+	struct summary_sums expected = {0};
+	struct name names[NAMES];
+	char text[32];
+	size_t round, i;
+
+	(void)state;
+	for (i = 0; i < NAMES; i++) {
+		snprintf(text, sizeof(text), "s%zu.example.test", i);
+		names[i] = name_of(text);
+		add_name(&expected, &names[i], "a1 t1");
+	}
+	for (round = 0; round < ROUNDS; round++) {
+		struct summary_sums sums = {0};
+
+		for (i = NAMES; i > 0; i--) {
+			size_t chosen = random_below(i);
+			struct name name = names[chosen];
+
+			names[chosen] = names[i - 1];
+			names[i - 1] = name;
+			add_name(&sums, &name,
+			    random_below(2) == 0 ? "a1 t1" : "t1 a1");
+			name.data[1] = 'l';
+			if (random_below(2) == 0)
+				add_name(&sums, &name,
+				    leases[random_below(NELEM(leases))]);
+		}
+		assert_memory_equal(sums.groups, expected.groups,
+		    sizeof(sums.groups));
+	}
+}
+
+/* Other values need another first line in parent/supervisor/summaries.c. */
+static void
+test_stored_format(void **state)
+{
+	static const struct row {
+		const char *owner, *record;
+		size_t group;
+		uint32_t digest;
+	} rows[] = {
+	    {"h.example.test", "a1", 0, 0x281de5af},
+	    {"h.example.test", "a2", 0, 0xc98b93ed},
+	    {"h.example.test", "A1", 0, 0x0f963aa1},
+	    {"h.example.test", "t1", 0, 0xf159de04},
+	    {"example.test", "a1", 3, 0x3821e32d},
+	    {"www.example.test", "a1", 5, 0xbdc8a1dc},
+	};
+	const struct row *row;
+	size_t i;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
+		struct name owner = name_of(row->owner);
+		struct rr rr = rr_of(&owner, row->record);
+		struct summary_sums sums = {0};
+
+		check_row_int(row->owner, summary_digest_record(&rr),
+		    row->digest);
+		add_name(&sums, &owner, row->record);
+		summary_renew(&summary, &sums, 1, 0, true);
+		for (i = 0; i < SUMMARY_GROUPS; i++)
+			check_row_int(row->owner, summary.groups[i],
+			    i == row->group ? row->digest | 1 : 1);
+	}
+}
+
+static void
+test_group_is_the_first_digit_of_the_hash(void **state)
+{
+	static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
+	struct rr rr = rr_of(&sync_host, "a1");
+	unsigned octet;
+
+	(void)state;
+	assert_int_equal(SUMMARY_GROUPS, strlen(digits));
+	/* A malformed stamp can have any octet there. */
+	for (octet = 0; octet <= UINT8_MAX; octet++) {
+		struct name_hash hash = {.label = {(uint8_t)octet}};
+		const char *digit = memchr(digits, (int)octet, SUMMARY_GROUPS);
+		struct summary_sums sums = {0};
+		size_t group = 0;
+
+		summary_add(&sums, &hash, &rr);
+		while (group < SUMMARY_GROUPS && sums.groups[group] == 0)
+			group++;
+		assert_true(group < SUMMARY_GROUPS);
+		if (digit != NULL)
+			assert_int_equal(group, digit - digits);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_summary_follows_the_source),
+	    cmocka_unit_test(test_leases_and_the_order_of_names_do_not_count),
+	    cmocka_unit_test(test_stored_format),
+	    cmocka_unit_test(test_group_is_the_first_digit_of_the_hash),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
