@@ -305,6 +305,8 @@ static const struct kept_row {
 	.undone = 4},
     {"beside a lease", LEASE, "a1 z1",
 	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, LEASE, "a1 t1 z1"}}, .undone = 2},
+    {"both sides, beside a lease", LEASE, "a1 z1",
+	{{FLAGGED, LEASE, "a2 z1"}, {CURRENT, LEASE, "a3 z1"}}, .undone = 2},
     {"a missed lease replaces it", "", "",
 	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a2"}}, .undone = 2},
     {"a missed lease agrees with it", "", "",
