@@ -83,6 +83,20 @@ def test_edits_of_one_name_on_both_sides_are_kept(rig, start_site):
     keep_records_of(rig, daemon, other)
 
 
+def test_name_from_an_outage_of_a_third_server_is_protected(rig, start_site):
+    daemon, source, other, third = start_site("pdns", "pdns", "knot")
+    with daemon.without(third):
+        source.edit("add stray 60 A 192.0.2.2")
+        daemon.verify()
+        eventually(lambda: data(other), data(source))
+        daemon.verify()
+        rig.edit(other, "delete stray", STRAY)
+        daemon.verify()
+        daemon.wait_state(other, "conflict")
+    daemon.wait_state(third, "conflict")
+    keep_records_of(rig, daemon, other)
+
+
 def test_many_stray_records_stop_no_edit_of_the_source(rig, start_site):
     daemon, source, other = start_site("pdns", "pdns")
     names = host_names(range(30))
