@@ -44,6 +44,19 @@ def private_network():
         sh("ip link set lo up")
 
 
+@contextlib.contextmanager
+def local_addresses(*addresses):
+    """Adds addresses to the loopback interface of private_network(), so that a
+    test can send as another host."""
+    needs.require(needs.namespaces)
+    with contextlib.ExitStack() as stack:
+        for address in addresses:
+            sh('ip address add "$1" dev lo $2', address,
+               "nodad" if ":" in address else "")
+            stack.callback(sh, 'ip address del "$1" dev lo', address)
+        yield
+
+
 EPHEMERAL_MIN = 32768  # start of the ephemeral port range
 FIRST = 10000
 _numbers = itertools.count(random.randrange(FIRST))
