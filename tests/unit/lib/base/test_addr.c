@@ -145,6 +145,32 @@ detects_wildcard_addresses(void **state)
 }
 
 static void
+detects_loopback_addresses(void **state)
+{
+	static const struct {
+		const char *text;
+		bool expected;
+	} rows[] = {
+	    {"126.255.255.255:1", false},
+	    {"127.0.0.0:1", true},
+	    {"127.255.255.255:1", true},
+	    {"128.0.0.0:1", false},
+	    {"1.0.0.127:1", false},
+	    {"[::1]:1", true},
+	    {"[::]:1", false},
+	    {"[7f00::1]:1", false},
+	};
+	struct addr a;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		assert_true(addr_parse(rows[i].text, 0, &a));
+		assert_int_equal(addr_is_loopback(&a), rows[i].expected);
+	}
+}
+
+static void
 unmaps_ipv4_mapped_addresses(void **state)
 {
 	static const struct {
@@ -260,6 +286,7 @@ main(void)
 	    cmocka_unit_test(formats_unknown_family),
 	    cmocka_unit_test(compares_addresses),
 	    cmocka_unit_test(detects_wildcard_addresses),
+	    cmocka_unit_test(detects_loopback_addresses),
 	    cmocka_unit_test(unmaps_ipv4_mapped_addresses),
 	    cmocka_unit_test(parses_and_formats_prefixes),
 	    cmocka_unit_test(matches_prefixes),

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-/* Tests a key's "names", "types" and "leases_only". */
+/* Tests a key's "names", "types" and "leases_only", and who is a stranger. */
 #include "lib/request/acl.h"
 
 #include "lib/dns/text.h"
@@ -59,6 +59,12 @@ static const struct row rows[] = {
     {NULL, "default LUA", HOST, "LUA", STAT_NO_CAUSE},
     {NULL, "default LUA", HOST, "TXT", STAT_NO_CAUSE},
     {NULL, "default LUA", APEX, "NS", STAT_TYPE_DENIED},
+    /* AXFR allows no update. */
+    {NULL, "AXFR", HOST, "A", STAT_TYPE_DENIED},
+    {NULL, "AXFR", HOST, "ANY", STAT_TYPE_DENIED},
+    {HOST, "default AXFR", HOST, "A", STAT_NO_CAUSE},
+    {HOST, "default AXFR", HOST, "NS", STAT_TYPE_DENIED},
+    {HOST, "default AXFR", APEX, "A", STAT_NAME_DENIED},
     /* Names. */
     {HOST, NULL, "H.example.test", "A", STAT_NO_CAUSE},
     {HOST, NULL, "a.h.example.test", "A", STAT_NAME_DENIED},
@@ -420,6 +426,80 @@ test_name_that_corrupts_a_zone_file_is_not_added(void **state)
 	check_updates(&client, updates, NELEM(updates));
 }
 
+static void
+test_limited_key_needs_axfr_for_a_transfer(void **state)
+{
+	static const struct {
+		const char *name, *names, *types;
+		bool leases_only, is_allowed;
+	} cases[] = {
+	    {"no limit", NULL, NULL, false, true},
+	    {"all names", "*", NULL, false, true},
+	    {"only types", NULL, "TXT", false, true},
+	    {"names", HOST, NULL, false, false},
+	    {"names, other types", HOST, "default ANY", false, false},
+	    {"names, AXFR", HOST, "AXFR TXT", false, true},
+	    {"leases", NULL, NULL, true, false},
+	    {"leases, all names", "*", "default", true, false},
+	    {"leases, AXFR", NULL, "default AXFR", true, true},
+	};
+	struct conf_client client;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(cases); i++) {
+		struct row row = {
+		    .names = cases[i].names, .types = cases[i].types};
+
+		read_settings(&row, &client);
+		client.leases_only = cases[i].leases_only;
+		check_row_int(cases[i].name, acl_allows_transfer(&client),
+		    cases[i].is_allowed);
+	}
+}
+
+/* The first key has no limits. The second is for APEX, from 192.0.2.0/24. */
+static void
+test_unlisted_host_is_a_stranger(void **state)
+{
+	static const struct {
+		const char *name, *from, *qname;
+		bool is_stranger, is_own_host, allows_any;
+	} cases[] = {
+	    {"unlisted", "198.51.100.1:1", HOST, .is_stranger = true},
+	    {"IPv6", "[2001:db8::1]:1", HOST, .is_stranger = true},
+	    {"listed", "192.0.2.1:1", HOST, .is_stranger = false},
+	    {"other zone", "192.0.2.1:1", "other.test", .is_stranger = true},
+	    {"loopback", "127.0.0.8:1", HOST, .is_stranger = false},
+	    {"own address", "198.51.100.1:1", HOST, .is_own_host = true},
+	    {"any", "198.51.100.1:1", HOST, .allows_any = true},
+	};
+	struct conf_client clients[2];
+	static struct conf two_keys;
+	struct prefix network;
+	struct name zone;
+	struct addr from;
+	size_t i;
+
+	(void)state;
+	assert_true(prefix_parse("192.0.2.0/24", &network));
+	build_name(APEX, &zone);
+	for (i = 0; i < NELEM(cases); i++) {
+		struct request req = {.is_from_own_host = cases[i].is_own_host};
+
+		conf_build(&two_keys, 0, clients, NELEM(clients));
+		clients[1].sources = (struct prefix_set){&network, 1};
+		clients[1].zones = (struct zone_set){&zone, 1};
+		if (cases[i].allows_any)
+			two_keys.allow_unsigned_queries = UNSIGNED_QUERIES_ANY;
+		build_name(cases[i].qname, &req.msg.zone);
+		assert_true(addr_parse(cases[i].from, 0, &from));
+		check_row_int(cases[i].name,
+		    acl_is_stranger(&two_keys, &from, &req),
+		    cases[i].is_stranger);
+	}
+}
+
 int
 main(void)
 {
@@ -432,6 +512,8 @@ main(void)
 	    cmocka_unit_test(test_leases_only_needs_a_prerequisite),
 	    cmocka_unit_test(test_dhcid_deletion_gives_no_right_to_other_types),
 	    cmocka_unit_test(test_name_that_corrupts_a_zone_file_is_not_added),
+	    cmocka_unit_test(test_limited_key_needs_axfr_for_a_transfer),
+	    cmocka_unit_test(test_unlisted_host_is_a_stranger),
 	};
 
 	conf_build(&conf, 0, NULL, 0);

@@ -171,6 +171,51 @@ test_forwarded_query_is_rebuilt(void **state)
 	check_row_int("length", forward_len(&req, &client.tsig), len);
 }
 
+/* Each owner is the queried name or its zone, which other clients may read. */
+#define SOA_QUESTION NAME "00060001"
+#define SOA_RR \
+	"c012 00060001 0000003c 0016 00 00" \
+	"00000001 00000002 00000003 00000004 00000005"
+#define NS_RR "c012 00020001 0000003c 0002 c00c"
+#define CNAME_RR "c00c 00050001 0000003c 0004 0161c012"
+
+static void
+test_stranger_gets_only_soa_records(void **state)
+{
+	static const struct {
+		const char *name, *target, *stranger;
+	} rows[] = {
+	    {"no such name", ID "8403 0001000000010000" SOA_QUESTION SOA_RR,
+		ID "8403 0001000000010000" SOA_QUESTION SOA_RR},
+	    {"name server and address",
+		ID "8400 0001000100010001" SOA_QUESTION SOA_RR NS_RR ANSWER,
+		ID "8400 0001000100000000" SOA_QUESTION SOA_RR},
+	    {"dangling alias",
+		ID "8403 0001000100010000" SOA_QUESTION CNAME_RR SOA_RR,
+		ID "8400 0001000000000000" SOA_QUESTION},
+	    {"referral", ID "8000 0001000000010001" SOA_QUESTION NS_RR ANSWER,
+		ID "8000 0001000000000000" SOA_QUESTION},
+	};
+	static uint8_t wire[DNS_MSG_MAX];
+	uint8_t query_wire[512];
+	struct build_out query = {query_wire, 0};
+	struct request req;
+	size_t i, len;
+
+	(void)state;
+	build_hex(&query, "beef0000 0001000000000000" SOA_QUESTION);
+	build_request(&req, query_wire, query.len);
+	for (i = 0; i < 4 * NELEM(rows); i++) {
+		req.is_from_stranger = i % 2 == 0;
+		req.is_anonymous = i / 2 % 2 == 0;
+		len = hex_octets(rows[i / 4].target, wire, sizeof(wire));
+		len = query_rewrite_remove_foreign(&req, wire, len);
+		check_row_hex(rows[i / 4].name, wire, len,
+		    req.is_from_stranger ? rows[i / 4].stranger
+					 : rows[i / 4].target);
+	}
+}
+
 int
 main(void)
 {
@@ -178,6 +223,7 @@ main(void)
 	    cmocka_unit_test(test_responses_are_rewritten),
 	    cmocka_unit_test(test_response_size_is_limited),
 	    cmocka_unit_test(test_forwarded_query_is_rebuilt),
+	    cmocka_unit_test(test_stranger_gets_only_soa_records),
 	};
 
 	return cmocka_run_group_tests_name("query", tests, set_up, tear_down);

@@ -57,6 +57,7 @@ struct row {
 	size_t cut; /* octets removed from the end */
 	long long now_off; /* verifier's clock minus BUILD_NOW */
 	const char *from;
+	bool is_tcp, is_from_own_host;
 	bool has_opt; /* in the response */
 	int response_mac_len; /* octets; 0 for a full MAC */
 };
@@ -304,6 +305,9 @@ check_response(const struct row *row, const struct verifier *v,
 					      : NULL,
 	    v->now_s, response_limit(req, response), got);
 	check_row_octets(row->name, got, len, want->data, want->len);
+	/* Reflected by the daemon's own host, this is a valid query. */
+	if (row->want.cause == STAT_STRANGER_DENIED)
+		return;
 	check_reflection(row->name, v, got, len, -1);
 	check_reflection(row->name, v, got, len, 0);
 	check_reflection(row->name, v, got, len, 6);
@@ -317,7 +321,10 @@ run_message(struct fixture *f, const struct row *row,
 	struct verifier v = verifier_of(f, row->now_off);
 	uint8_t response_wire[1024];
 	struct build_out want = {response_wire, 0};
-	struct request req = {.data = msg->data, .len = msg->len};
+	struct request req = {.data = msg->data,
+	    .len = msg->len,
+	    .is_tcp = row->is_tcp,
+	    .is_from_own_host = row->is_from_own_host};
 	struct response response = {.rcode = RCODE_SERVFAIL};
 	enum counter cause;
 	struct addr from;
