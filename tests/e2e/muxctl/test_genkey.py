@@ -1,7 +1,9 @@
 # SPDX-License-Identifier: ISC
 """ddns-muxctl genkey: the key file is accepted by ddns-mux and BIND."""
 import base64
+import os
 import re
+import stat
 import subprocess
 
 import pytest
@@ -126,3 +128,31 @@ def test_write_error_is_a_failure():
     with open("/dev/full", "w", encoding="ascii") as full:
         done = muxctl("genkey", "a", status=3, stdout=full)
     assert "standard output: No space left" in done.stderr
+
+
+def mode_of(file):
+    return stat.S_IMODE(os.fstat(file.fileno()).st_mode)
+
+
+@pytest.mark.parametrize("before, after", [
+    (0o644, 0o640), (0o666, 0o640), (0o604, 0o600), (0o602, 0o600),
+    (0o660, 0o660), (0o600, 0o600)], ids=oct)
+def test_redirected_key_is_hidden_from_other_users(tmp_path, before, after):
+    path = tmp_path / "a.key"
+    with path.open("w") as file:
+        path.chmod(before)
+        done = muxctl("genkey", "a", stdout=file)
+        assert mode_of(file) == after
+    assert path.read_text().count('secret "') == 1
+    assert bool(done.stderr) == (before != after)
+    assert ("no longer world-readable" in done.stderr) == (before != after)
+
+
+@pytest.mark.parametrize("create", [os.pipe, os.openpty])
+def test_pipe_or_terminal_keeps_its_mode(create):
+    ends = create()
+    with open(ends[0], "rb") as reader, open(ends[1], "wb") as writer:
+        os.fchmod(writer.fileno(), 0o666)
+        assert not muxctl("genkey", "a", stdout=writer).stderr
+        assert mode_of(writer) == 0o666
+        assert any(b"secret " in line for line in reader)
