@@ -13,6 +13,7 @@
 #define FIRST_LINE "missed1\n"
 #define LINE_SIZE \
 	(CONF_NAME_MAX + NAME_TEXT_MAX + sizeof(" 18446744073709551615\n"))
+#define COUNT_MAX (UINT64_C(1) << 48) /* so that no sum wraps around */
 #define WRITE_INTERVAL_US 10000000
 #define BEFORE_START_US 0 /* the time of a loaded entry */
 
@@ -26,7 +27,7 @@ add_line(struct missed_list *list, char *line)
 	if (line == NULL || !name_from_text(zone, &updates.zone))
 		return false;
 	updates.count = strtoull(line, &end, 10);
-	if (updates.count == 0 || *end != '\n')
+	if (updates.count == 0 || updates.count > COUNT_MAX || *end != '\n')
 		return false;
 	missed_add(list, target, &updates, BEFORE_START_US);
 	return true;
