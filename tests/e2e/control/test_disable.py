@@ -41,8 +41,7 @@ def test_disabled_target_is_skipped_until_enabled(controlled):
         return two.received
     wait_for(is_forwarded, "target receives nothing")
     daemon.ctl("wait")
-    daemon.ctl("reload")  # clears the notice of missed updates
-    assert states() == ["OK", "up", "up"]
+    assert states() == ["degraded", "up", "up"]  # it has missed updates
 
 
 def test_status_is_down_with_all_targets_disabled(controlled):
