@@ -10,10 +10,12 @@
 
 #include "lib/base/compat.h"
 #include "lib/base/json.h"
+#include "lib/base/mono.h"
 #include "lib/net/sock.h"
 
 #define TEXT_MAX 8192
 #define NOTIFY_TIMEOUT_MS 15000
+#define HUNG_US 10000000 /* no refusal takes this long */
 
 static bool is_json;
 
@@ -152,10 +154,17 @@ ctl_client_open(const char *path, const char request[CONTROL_REQUEST_SIZE],
 void
 ctl_client_notify(const char *path, const char request[CONTROL_REQUEST_SIZE])
 {
-	FILE *daemon = ctl_client_open(path, request, NOTIFY_TIMEOUT_MS);
+	static bool is_daemon_hung;
+	uint64_t start_us = mono_us();
+	FILE *daemon;
 
+	if (is_daemon_hung)
+		return;
+	daemon = ctl_client_open(path, request, NOTIFY_TIMEOUT_MS);
 	if (daemon != NULL)
 		(void)fclose(daemon);
+	else
+		is_daemon_hung = mono_us() - start_us > HUNG_US;
 }
 
 int

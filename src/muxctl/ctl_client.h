@@ -42,7 +42,8 @@ int ctl_client_run(const char *path, const char request[CONTROL_REQUEST_SIZE]);
 FILE *ctl_client_open(const char *path,
     const char request[CONTROL_REQUEST_SIZE], unsigned timeout_ms);
 /* Sends a request to the control socket at path, and waits up to 15 s. Ignores
- * the response and any error. */
+ * the response and any error. After one such timeout, sends nothing more, so
+ * that a hung daemon does not delay a command for each zone. */
 void ctl_client_notify(const char *path,
     const char request[CONTROL_REQUEST_SIZE]);
 /* Sends CONTROL_REPAIR to the control socket at path. Call it before dropping
