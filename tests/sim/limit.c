@@ -21,7 +21,7 @@ limit_is_failure(enum verdict verdict)
 		return verdict == VERDICT_BROKEN;
 	trace("LIMIT: %s", limits[verdict].text);
 	limits[verdict].is_needed = true;
-	return (world.is_ordinary && verdict != LIMIT_OLD_SUMMARY) ||
+	return (world.is_ordinary && verdict != LIMIT_NEEDLESS_PIN) ||
 	       (world.has_majority && verdict == LIMIT_OUTDATED);
 }
 

@@ -34,8 +34,8 @@
 	X(UNNOTICED, "L11 unnoticed") \
 	/* Over UDP, a slow target that loses datagrams stays unverified. */ \
 	X(SLOW_UDP, "L12 slow-udp") \
-	/* By an outdated summary, a deletion on the source is a conflict. */ \
-	X(OLD_SUMMARY, "L13 old-summary")
+	/* A deletion on the source is mistaken for a stray record. */ \
+	X(NEEDLESS_PIN, "L13 needless-pin")
 
 /* Whether a promise is kept. Between the two extremes are the limits. */
 enum verdict {

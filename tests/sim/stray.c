@@ -10,6 +10,7 @@ static struct events {
 	uint64_t written_us; /* by a mux */
 	uint64_t edited_us[SERVERS];
 	uint64_t equal_us[DAEMONS]; /* the start of a pass that found it so */
+	uint64_t equal_floor[DAEMONS]; /* PURGED after that pass */
 	bool was_stray; /* it was ever edited elsewhere than on the source */
 	/* The one target whose records must stay, or NULL. */
 	const struct server *protected;
@@ -72,8 +73,11 @@ note_pass(const struct daemon *d, unsigned zone)
 		struct events *at = &events[zone][name];
 
 		if (pass_us > at->changed_us &&
-		    pass_us > at->equal_us[d->index] && is_equal(zone, name))
+		    pass_us > at->equal_us[d->index] && is_equal(zone, name)) {
 			at->equal_us[d->index] = pass_us;
+			at->equal_floor[d->index] =
+			    servers[0].zones[zone].purged;
+		}
 	}
 }
 
@@ -229,6 +233,18 @@ stray_check_write(const struct server *s, unsigned zone, unsigned name,
 		    name, s->index);
 }
 
+static bool
+is_edited_since(const struct events *at, uint64_t since_us)
+{
+	size_t i;
+
+	for (i = 0; i < SERVERS; i++) {
+		if (at->edited_us[i] > since_us)
+			return true;
+	}
+	return false;
+}
+
 enum verdict
 stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
     unsigned name)
@@ -236,6 +252,10 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	const struct events *at = &events[zone][name];
 	uint64_t equal_us = at->equal_us[daemon];
 	bool is_source = daemon_names(&daemons[daemon], s->index, zone);
+	bool is_damaged = damages[zone].any_us > equal_us;
+	bool may_lack_baseline =
+	    daemons[daemon].changed_us > equal_us ||
+	    s->zones[zone].purged != at->equal_floor[daemon];
 	target_set leased = find_leased(zone, name);
 
 	/* A pinned copy would not follow its lease. */
@@ -250,10 +270,10 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	    (!is_source || !targets_is_empty(leased)))
 		return VERDICT_KEPT;
 	/* A restore can bring back what an edit on that target had deleted. */
-	if (damages[zone].any_us > equal_us)
-		return at->was_stray ? VERDICT_KEPT : LIMIT_NO_VERSION;
+	if (is_damaged && at->was_stray)
+		return VERDICT_KEPT;
 	if (!is_source && at->written_us > equal_us &&
-	    daemons[daemon].changed_us > equal_us)
-		return LIMIT_OLD_SUMMARY;
-	return VERDICT_BROKEN;
+	    (is_damaged || may_lack_baseline) && is_edited_since(at, equal_us))
+		return LIMIT_NEEDLESS_PIN;
+	return is_damaged ? LIMIT_NO_VERSION : VERDICT_BROKEN;
 }
