@@ -78,7 +78,8 @@ signals_open(void)
 	size_t i;
 
 	parent_pid = getpid();
-	if (sock_pipe(fds) == -1 || !set_handler(SIGPIPE, SIG_IGN, 0))
+	if (sock_pipe(fds) == -1 || !set_handler(SIGPIPE, SIG_IGN, 0) ||
+	    !set_handler(SIGXFSZ, SIG_IGN, 0))
 		return false;
 	for (i = 0; i < NCAUGHT; i++) {
 		if (!set_handler(caught[i], set_flag, 0))

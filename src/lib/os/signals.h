@@ -13,7 +13,7 @@
  * 1, for which the kernel discards a signal that has no handler. */
 void signals_exit_if_init(void);
 /* Catches SIGTERM, SIGINT, SIGHUP, SIGCHLD and SIGUSR1 for signals_next(), and
- * ignores SIGPIPE. Returns false and sets errno on failure. */
+ * ignores SIGPIPE and SIGXFSZ. Returns false and sets errno on failure. */
 bool signals_open(void);
 /* Returns a descriptor that becomes readable when a signal arrives. */
 int signals_fd(void);
