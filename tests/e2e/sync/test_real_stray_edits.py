@@ -153,13 +153,12 @@ def test_edit_is_kept_when_the_box_of_the_source_returns(rig, start_site, kind):
     keep_records_of(rig, daemon, other)
 
 
-def name_in_group_of(name):
-    """Returns another name that has the same digest in a summary."""
-    return next(other for other in host_names(range(1000))
-                if stamp_owner(other)[0] == stamp_owner(name)[0])
+# These names share their digest in a summary with the name stray.
+NEIGHBOURS = [name for name in host_names(range(200))
+              if stamp_owner(name)[0] == stamp_owner("stray")[0]]
 
 
-@pytest.mark.parametrize("name", ["printer", name_in_group_of("stray")])
+@pytest.mark.parametrize("name", ["printer", NEIGHBOURS[0]])
 def test_edits_on_both_sides_are_told_apart_after_a_kill(rig, start_site, name):
     daemon, source, other = start_site("pdns", "pdns")
     daemon.kill()
@@ -170,6 +169,29 @@ def test_edits_on_both_sides_are_told_apart_after_a_kill(rig, start_site, name):
     rig.edit(source, STRAY)
     rig.wait_and_compare(daemon)
     assert daemon.removed(other) == {MAIL}
+
+
+def test_many_stray_records_protect_those_that_get_no_pin(rig, start_site):
+    """Leases get no pin, but with the other names they are a mass deletion."""
+    daemon, _, other = start_site("pdns", "pdns")
+    daemon.kill()
+    for name in host_names(range(8)):
+        other.edit(*claim(f"pc-{name}", name), f"add {name} 60 A 192.0.2.1")
+    with rig.unchanged():
+        assert_conflict(rig.restart(daemon), other, 16)
+
+
+def test_open_conflict_does_not_keep_the_cache_outdated(rig, start_site):
+    daemon, source, other = start_site("pdns", "pdns")
+    edited, late = NEIGHBOURS[:2]
+    other.edit(STRAY)
+    source.edit(f"add {edited} 60 A 192.0.2.9")
+    daemon.verify()
+    eventually(lambda: data(source) - data(other), set())
+    daemon.verify()
+    daemon.stop()
+    other.edit(f"add {late} 60 A 192.0.2.1")
+    assert_conflict(rig.restart(daemon), other, 2)
 
 
 def test_deletions_during_a_stop_need_no_operator(rig, start_site):
@@ -192,7 +214,7 @@ def test_edit_is_kept_when_sync_is_turned_on_again(rig, start_site,
     daemon.reload()
     daemon.update(*claim("pc", "one"))
     for server in rig.all_servers:
-        server.edit(f"add {name_in_group_of('stray')} 60 A 192.0.2.9")
+        server.edit(f"add {NEIGHBOURS[0]} 60 A 192.0.2.9")
     rig.edit(other, STRAY)
     if is_restarted:
         daemon.stop()
@@ -230,9 +252,7 @@ def test_damaged_cache_is_replaced(rig, start_site, tmp_path, damage):
 
 
 def test_full_disk_keeps_the_previous_cache(rig, start_site, tmp_path):
-    # The daemon inherits that Python ignores SIGXFSZ.
-    daemon, source, other = start_site("pdns", "pdns",
-                                       popen={"restore_signals": False})
+    daemon, source, other = start_site("pdns", "pdns")
     path = tmp_path / "summaries"
     before = path.read_text()
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
