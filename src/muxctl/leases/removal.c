@@ -9,6 +9,7 @@
 #include "lib/os/endpoint.h"
 #include "muxctl/leases/kea_key.h"
 #include "muxctl/leases/repair_log.h"
+#include "muxctl/leases/stale.h"
 
 /* One update, and where it is sent. */
 struct update {
@@ -207,7 +208,7 @@ delete_if_still_obsolete(struct removal *removal, const struct finding *finding)
 			&finding->address, &removal->leases))
 			return survey_fail(survey, server->path, server->error);
 	}
-	if (judge_record(&survey->judge, finding, removal->leases) !=
+	if (stale_judge_record(&survey->judge, finding, removal->leases) !=
 	    finding->reason)
 		return true;
 	if (!delete_record(removal, finding))
