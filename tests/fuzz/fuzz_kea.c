@@ -72,6 +72,7 @@ run_rules(struct judge *judge)
 	judge->zones = (struct zone_set){malloc(sizeof(struct name)), 1};
 	FUZZ_CHECK(judge->zones.names != NULL);
 	FUZZ_CHECK(name_from_text("example.org", judge->zones.names));
+	FUZZ_CHECK(judge_prepare(judge));
 	for (i = 0; i < count; i++)
 		add_records(judge, &leases[i],
 		    &leases[(i + 1) % count].address);

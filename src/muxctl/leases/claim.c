@@ -4,17 +4,13 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/reverse.h"
 #include "muxctl/leases/evidence.h"
+#include "muxctl/leases/rivals.h"
 
 /* A lease that lacks a record on some target. */
 struct claim {
 	const struct lease *lease;
 	enum finding_reason reason;
 	bool lacks_address, lacks_ptr;
-};
-
-/* The last leases that were granted a name; NULL: none. */
-struct winners {
-	const struct lease *ipv4, *ipv6;
 };
 
 /* Returns whether a host can have this name. No name below a DNAME record can
@@ -61,10 +57,8 @@ claim_find_obstacle(const struct judge *judge, const struct lease *lease)
 static struct finding
 address_finding(const struct lease *lease, enum finding_reason reason)
 {
-	bool is_ipv4 = lease->address.sa.sa_family == AF_INET;
-
 	return (struct finding){.reason = reason,
-	    .type = is_ipv4 ? TYPE_A : TYPE_AAAA,
+	    .type = finding_address_type(&lease->address),
 	    .host = lease->name,
 	    .address = lease->address};
 }
@@ -128,24 +122,31 @@ find_newest(struct lease_list list, const struct name *name)
 	return newest;
 }
 
-/* Returns whether Kea has registered an address for the client and the name of
- * a lease, and that lease is known to be newer. */
+/* Returns whether Kea has registered another address for the client and the
+ * name of a lease, and that lease is known to be newer. */
 static bool
 is_previous_address(struct judge *judge, const struct lease *lease,
-    const struct addr *address)
+    struct finding other)
 {
-	struct dhcid dhcid = evidence_compute_dhcid(judge, lease, &lease->name);
+	const struct addr *address = &other.address;
 	struct lease_list leases = lease_find(&judge->leases, address);
 	const struct lease *previous = find_newest(leases, &lease->name);
 
-	if (!evidence_is_registered(judge, address, dhcid))
+	other.dhcid = evidence_compute_dhcid(judge, lease, &lease->name);
+	if (!evidence_is_registered(judge, address, other.dhcid))
 		return false;
-	/* Wait for a renewal, since the lease file may be from a backup. */
-	if (lease->predates_reload)
+	/* Wait for a renewal, since Kea may lack the host's later leases. */
+	if (lease->predates_reload || evidence_is_newer(judge, &other, lease))
 		return false;
+	/*
+	 * Wait until Kea would have recorded a return. Suppose that the host is
+	 * back at its previous address, whose lease Kea has only reused.
+	 * Test: test_rules, "moved while Kea may reuse the old lease".
+	 */
 	if (previous != NULL)
-		return previous->renewed_s < lease->renewed_s &&
-		       evidence_identifies(judge, &dhcid, previous,
+		return previous->renewed_s + previous->reuse_s <
+			   lease->renewed_s &&
+		       evidence_identifies(judge, &other.dhcid, previous,
 			   &lease->name);
 	/* Any other address may be leased from another DHCP server. */
 	return leases.count > 0 || lease_is_in_pool(&judge->config, address) ||
@@ -164,12 +165,22 @@ judge_other_address(struct judge *judge, const struct lease *lease,
 	if (sole == NULL || !evidence_read_record(node, sole, &other))
 		return REASON_OTHER_ADDRESS;
 	is_lost = lacks_update(judge, lease);
-	is_previous = is_previous_address(judge, lease, &other.address);
+	is_previous = is_previous_address(judge, lease, other);
 	if (is_lost && is_previous)
 		return REASON_PREVIOUS_ADDRESS;
-	/* Report what may be a former reservation, which is not judged. */
 	is_leased = find_newest(lease_find(&judge->leases, &other.address),
 			&lease->name) != NULL;
+	/*
+	 * A host that has returned to its old PTR record moves only within its
+	 * pool. Suppose that a laptop goes to and fro between two subnets, and
+	 * the operator has deleted the lease that it uses.
+	 * Test: test_laptop_whose_lease_is_deleted_keeps_its_name.
+	 */
+	if (is_previous && !is_leased &&
+	    lease_scope_contains(lease->scope, &other.address) &&
+	    evidence_is_renewed_since(judge, lease, &other.address))
+		return REASON_PREVIOUS_ADDRESS;
+	/* Report what may be a former reservation, which is not judged. */
 	if (!is_leased && (is_lost || is_previous))
 		return REASON_BLOCKED_NAME;
 	return sole->is_unleased ? REASON_BLOCKED_NAME : REASON_OTHER_ADDRESS;
@@ -308,66 +319,54 @@ make_claim(struct judge *judge, const struct lease *lease, struct claim *claim)
 	return claim->lacks_address || claim->lacks_ptr;
 }
 
-/* Returns whether a lease cannot have its name once winner, which may be NULL,
- * is registered. */
+/* Returns whether a lease competes for its name. One that only its PTR record
+ * holds back competes too, since the host is there. */
 static bool
-is_rival(struct judge *judge, const struct lease *lease,
-    const struct lease *winner)
+competes(struct judge *judge, const struct claim *claim)
 {
-	struct dhcid dhcid;
-
-	if (winner == NULL || !name_eq(&lease->name, &winner->name))
+	if (!claim->lease->wants_address)
 		return false;
-	if (lease->address.sa.sa_family == winner->address.sa.sa_family)
-		return addr_cmp(&lease->address, &winner->address) != 0;
-	dhcid = evidence_compute_dhcid(judge, winner, &winner->name);
-	return lease->scope->needs_own_dhcid &&
-	       !evidence_identifies(judge, &dhcid, lease, &lease->name);
+	if (claim->reason == REASON_DISABLED_ZONE)
+		return claim_can_register(judge, claim->lease);
+	return finding_verdict(claim->reason) == VERDICT_MISSING ||
+	       claim->reason == REASON_OTHER_PTR ||
+	       claim->reason == REASON_BLOCKED_PTR;
 }
 
-/* Of the leases that compete for a name, lets the first claim have it. One that
- * only its PTR record holds back competes too, since the host is there. */
 static void
-resolve_rivals(struct judge *judge, struct claim *claim,
-    struct winners *winners)
+judge_namesakes(struct judge *judge, struct namesakes namesakes)
 {
-	const struct lease *lease = claim->lease;
-	bool can_have_name =
-	    finding_verdict(claim->reason) == VERDICT_MISSING ||
-	    claim->reason == REASON_OTHER_PTR ||
-	    claim->reason == REASON_BLOCKED_PTR ||
-	    (claim->reason == REASON_DISABLED_ZONE &&
-		claim_can_register(judge, lease));
-
-	if (!lease->wants_address || !can_have_name)
-		return;
-	if (is_rival(judge, lease, winners->ipv4) ||
-	    is_rival(judge, lease, winners->ipv6))
-		set_reason(claim, REASON_NEWER_LEASE);
-	else if (lease->address.sa.sa_family == AF_INET)
-		winners->ipv4 = lease;
-	else
-		winners->ipv6 = lease;
-}
-
-void
-claim_judge_leases(struct judge *judge)
-{
-	struct winners winners = {NULL, NULL};
+	struct rivals rivals = rivals_begin(judge, namesakes);
 	size_t i;
 
-	for (i = 0; i < judge->nleases; i++) {
+	for (i = 0; i < namesakes.count; i++) {
 		struct finding finding;
 		struct claim claim;
 
-		if (!make_claim(judge, judge->by_name[i], &claim))
+		if (!make_claim(judge, namesakes.leases[i], &claim))
 			continue;
-		resolve_rivals(judge, &claim, &winners);
+		if (competes(judge, &claim) &&
+		    !rivals_admit(judge, &rivals, claim.lease))
+			set_reason(&claim, REASON_RIVAL);
 		finding = address_finding(claim.lease, claim.reason);
 		if (claim.lacks_address)
 			judge_report(judge, &finding);
 		finding.type = TYPE_PTR;
 		if (claim.lacks_ptr)
 			judge_report(judge, &finding);
+	}
+}
+
+void
+claim_judge_leases(struct judge *judge)
+{
+	size_t i = 0;
+
+	while (i < judge->nleases) {
+		struct namesakes namesakes =
+		    evidence_find_namesakes(judge, &judge->by_name[i]->name);
+
+		judge_namesakes(judge, namesakes);
+		i += namesakes.count;
 	}
 }

@@ -17,16 +17,14 @@
 
 /* DHCP servers that are left out */
 
+/* The scopes are sorted, so those of a family are at one end. */
 static bool
 has_family(const struct lease_config *config, sa_family_t family)
 {
-	size_t i;
-
-	for (i = 0; i < config->nscopes; i++) {
-		if (config->scopes[i].first.sa.sa_family == family)
-			return true;
-	}
-	return false;
+	return config->nscopes > 0 &&
+	       (config->scopes[0].first.sa.sa_family == family ||
+		   config->scopes[config->nscopes - 1].first.sa.sa_family ==
+		       family);
 }
 
 /* Returns the name of a DHCP server that has registered an address, but was not
@@ -262,7 +260,9 @@ diagnosis_make(const struct diagnosis_input *input,
 {
 	const struct judge *judge = input->judge;
 	const char *server =
-	    input->is_for_one_server ? NULL : find_lost_server(judge);
+	    input->is_for_one_server || input->has_left_out_standby
+		? NULL
+		: find_lost_server(judge);
 	const struct lease *skipped = find_misconfigured_subnet(judge);
 	const struct finding *missing =
 	    find_example(&input->remaining, VERDICT_MISSING);
@@ -271,8 +271,10 @@ diagnosis_make(const struct diagnosis_input *input,
 	char name[NAME_TEXT_MAX];
 	struct sbuf text;
 
-	result->has_succeeded = server == NULL && skipped == NULL &&
-				missing == NULL && stale == NULL;
+	result->outcome = REPAIR_FAILED;
+	if (server == NULL && skipped == NULL && missing == NULL &&
+	    stale == NULL)
+		result->outcome = REPAIR_SUCCEEDED;
 	sbuf_init(&text, result->text, sizeof(result->text));
 	if (server != NULL)
 		add_lost_server(&text, server);
@@ -292,8 +294,10 @@ diagnosis_make(const struct diagnosis_input *input,
 		    name_text(&stale->host, name));
 	else
 		sbuf_addf(&text,
-		    "%zu repaired, %zu unleased, %zu taken, %zu skipped",
+		    "%zu repaired, %zu unleased, %zu taken, %zu skipped%s",
 		    input->nfaults, listing_count(judge, VERDICT_UNLEASED),
 		    listing_count(judge, VERDICT_TAKEN),
-		    listing_count(judge, VERDICT_SKIPPED));
+		    listing_count(judge, VERDICT_SKIPPED),
+		    input->has_left_out_standby ? "; a standby was left out"
+						: "");
 }

@@ -4,29 +4,65 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/rdata.h"
 #include "lib/dns/reverse.h"
+#include "lib/request/acl.h"
+#include "muxctl/leases/array.h"
 #include "muxctl/leases/kea_key.h"
+
+/* Allows for whole seconds, and for the usual delay of an update. */
+#define STAMP_ERROR_S 3
 
 const struct name *
 evidence_find_zone(const struct judge *judge, const struct name *name)
 {
 	const struct name *zone = zone_set_find(&judge->zones, name);
+	const struct conf_client *key;
 
-	if (zone == NULL || kea_key_next(judge->conf, zone, name, NULL) == NULL)
+	if (zone == NULL)
 		return NULL;
-	return zone;
+	key = judge->by_zone[zone - judge->zones.names].key;
+	if (key != NULL && !acl_allows_name(key, name))
+		key = kea_key_next(judge->conf, zone, name, key);
+	return key != NULL ? zone : NULL;
+}
+
+static target_set
+find_targets(const struct judge *judge, const struct name *zone)
+{
+	return zone != NULL ? judge->by_zone[zone - judge->zones.names].targets
+			    : TARGETS_EMPTY;
 }
 
 struct node
 evidence_find_node(const struct judge *judge, struct name name)
 {
-	struct node node = {.name = name,
-	    .zone = evidence_find_zone(judge, &name),
-	    .records = snapshot_find(&judge->snapshot, &name)};
+	const struct name *zone = evidence_find_zone(judge, &name);
 
-	if (node.zone != NULL)
-		node.targets =
-		    judge->enabled & conf_zone_targets(judge->conf, node.zone);
-	return node;
+	return (struct node){.name = name,
+	    .zone = zone,
+	    .targets = find_targets(judge, zone),
+	    .records = snapshot_find(&judge->snapshot, &name)};
+}
+
+static int
+compare_name(const void *name, const void *element)
+{
+	const struct lease *const *lease = element;
+
+	return name_cmp(name, &(*lease)->name);
+}
+
+struct namesakes
+evidence_find_namesakes(const struct judge *judge, const struct name *name)
+{
+	size_t first = array_find(name, judge->by_name, judge->nleases,
+	    sizeof(struct lease *), compare_name);
+	size_t end = first;
+
+	while (end < judge->nleases &&
+	       name_eq(&judge->by_name[end]->name, name))
+		end++;
+	return (struct namesakes){
+	    end > first ? &judge->by_name[first] : NULL, end - first};
 }
 
 struct dhcid
@@ -96,7 +132,69 @@ evidence_is_registered(const struct judge *judge, const struct addr *address,
 bool
 evidence_is_hidden(const struct judge *judge, struct name name)
 {
-	struct node node = evidence_find_node(judge, name);
+	const struct name *zone = evidence_find_zone(judge, &name);
 
-	return node.zone != NULL && targets_is_empty(node.targets);
+	return zone != NULL && targets_is_empty(find_targets(judge, zone));
+}
+
+static uint64_t
+find_written_s(struct judge *judge, struct name name, uint16_t type)
+{
+	uint64_t time_s;
+
+	judge->has_failed |=
+	    !write_times_find(&judge->times, &name, type, &time_s);
+	return time_s;
+}
+
+/* Returns when the host of a record got its address, if it still has that. */
+static uint64_t
+find_address_written_s(struct judge *judge, struct finding record)
+{
+	struct rd rdata;
+
+	record.type = finding_address_type(&record.address);
+	rdata = finding_record(&record).rdata;
+	if (snapshot_match(snapshot_find(&judge->snapshot, &record.host),
+		record.type, rdata.base, rdata.end) == NULL)
+		return WRITE_TIME_UNKNOWN;
+	return find_written_s(judge, record.host, record.type);
+}
+
+bool
+evidence_is_newer(struct judge *judge, const struct finding *record,
+    const struct lease *lease)
+{
+	struct name reverse = reverse_name(&record->address);
+	const struct name *zone = evidence_find_zone(judge, &reverse);
+	uint64_t written_s;
+
+	/*
+	 * Prefer the stamp of the reverse name. Suppose that another lease of
+	 * the host ends: Kea's removal changes nothing, but stamps the host.
+	 * Test: test_rules, "only its host has a later stamp".
+	 */
+	if (zone != NULL && conf_is_synced(judge->conf, zone) &&
+	    evidence_is_registered(judge, &record->address, record->dhcid))
+		written_s = find_written_s(judge, reverse, TYPE_DHCID);
+	else
+		written_s = find_address_written_s(judge, *record);
+	return written_s > lease->known_s + STAMP_ERROR_S;
+}
+
+bool
+evidence_is_renewed_since(struct judge *judge, const struct lease *lease,
+    const struct addr *address)
+{
+	struct name reverse = reverse_name(address);
+	const struct name *zone = evidence_find_zone(judge, &reverse);
+	uint64_t horizon_s;
+
+	if (zone == NULL)
+		return false;
+	judge->has_failed |=
+	    !write_times_find_horizon(&judge->times, zone, &horizon_s);
+	return horizon_s != WRITE_TIME_UNKNOWN &&
+	       lease->renewed_s > horizon_s &&
+	       lease->renewed_s > find_written_s(judge, reverse, TYPE_DHCID);
 }

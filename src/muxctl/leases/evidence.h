@@ -13,8 +13,14 @@
 struct node {
 	struct name name;
 	const struct name *zone; /* NULL if Kea's key cannot update the name */
-	target_set targets; /* those of the zone that are enabled */
+	target_set targets; /* those of the zone that were read */
 	struct snapshot records;
+};
+
+/* The leases that want a record under one name: a part of judge->by_name. */
+struct namesakes {
+	const struct lease *const *leases;
+	size_t count;
 };
 
 /* Returns the zone of a name, or NULL if Kea's key cannot update the name. */
@@ -22,6 +28,9 @@ const struct name *evidence_find_zone(const struct judge *judge,
     const struct name *name);
 /* Returns the node of a lower-case name, which may have no records. */
 struct node evidence_find_node(const struct judge *judge, struct name name);
+/* Returns the leases of a name, the newest first. There may be none. */
+struct namesakes evidence_find_namesakes(const struct judge *judge,
+    const struct name *name);
 /* Returns whether a name is in a zone that was read from no target. */
 bool evidence_is_hidden(const struct judge *judge, struct name name);
 /* Sets the type, host and address of a finding. Returns false if the record
@@ -47,5 +56,14 @@ bool evidence_has_dhcid(const struct judge *judge, struct name name,
  * edit by hand does not, and neither does a lost update. */
 bool evidence_is_registered(const struct judge *judge,
     const struct addr *address, struct dhcid dhcid);
+
+/* Returns whether a stamp shows that a record beside a DHCID was written after
+ * all that a lease knows. That lease then proves nothing about it. */
+bool evidence_is_newer(struct judge *judge, const struct finding *record,
+    const struct lease *lease);
+/* Returns whether sync shows that a lease was renewed after Kea last registered
+ * an address. Without sync of its reverse zone, it shows nothing. */
+bool evidence_is_renewed_since(struct judge *judge, const struct lease *lease,
+    const struct addr *address);
 
 #endif

@@ -17,7 +17,8 @@ enum kea_key_fit kea_key_best_fit(const struct conf *conf,
     const struct name *zone);
 /*
  * Iterates over the keys that have the best fit for a zone, and whose "names"
- * allow an owner in it. Returns the first if last is NULL, and NULL at the end.
+ * allow an owner in it, unless that is NULL. Returns the first if last is NULL,
+ * and NULL at the end.
  */
 const struct conf_client *kea_key_next(const struct conf *conf,
     const struct name *zone, const struct name *owner,

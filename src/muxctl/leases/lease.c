@@ -52,15 +52,66 @@ lease_scope_contains(const struct lease_scope *scope,
 	       addr_cmp(address, &scope->last) <= 0;
 }
 
+/* A subnet precedes its pools. */
+static int
+compare_scopes(const void *left, const void *right)
+{
+	const struct lease_scope *first = left, *second = right;
+	int order = addr_cmp(&first->first, &second->first);
+
+	return order != 0 ? order : first->is_pool - second->is_pool;
+}
+
+void
+lease_sort_scopes(struct lease_config *config)
+{
+	struct lease_scope *scopes = config->scopes;
+	size_t i;
+
+	array_sort(scopes, config->nscopes, sizeof(*scopes), compare_scopes);
+	for (i = 0; i < config->nscopes; i++) {
+		scopes[i].reach = scopes[i].last;
+		if (i > 0 &&
+		    addr_cmp(&scopes[i - 1].reach, &scopes[i].last) > 0)
+			scopes[i].reach = scopes[i - 1].reach;
+	}
+}
+
+static int
+compare_reach(const void *address, const void *element)
+{
+	const struct lease_scope *scope = element;
+
+	return addr_cmp(address, &scope->reach);
+}
+
+const struct lease_scope *
+lease_next_scope(const struct lease_config *config, const struct addr *address,
+    const struct lease_scope *last)
+{
+	size_t i = last != NULL
+		       ? (size_t)(last - config->scopes) + 1
+		       : array_find(address, config->scopes, config->nscopes,
+			     sizeof(*config->scopes), compare_reach);
+
+	for (; i < config->nscopes; i++) {
+		const struct lease_scope *scope = &config->scopes[i];
+
+		if (addr_cmp(&scope->first, address) > 0)
+			break;
+		if (lease_scope_contains(scope, address))
+			return scope;
+	}
+	return NULL;
+}
+
 bool
 lease_is_in_pool(const struct lease_config *config, const struct addr *address)
 {
-	size_t i;
+	const struct lease_scope *scope = NULL;
 
-	for (i = 0; i < config->nscopes; i++) {
-		const struct lease_scope *scope = &config->scopes[i];
-
-		if (scope->is_pool && lease_scope_contains(scope, address))
+	while ((scope = lease_next_scope(config, address, scope)) != NULL) {
+		if (scope->is_pool)
 			return scope->sends_updates;
 	}
 	return false;

@@ -3,7 +3,6 @@
 
 #include "lib/dns/dns.h"
 #include "lib/dns/reverse.h"
-#include "muxctl/leases/array.h"
 #include "muxctl/leases/claim.h"
 #include "muxctl/leases/evidence.h"
 
@@ -68,6 +67,29 @@ is_client_of(struct judge *judge, const struct lease *lease,
 		   evidence_compute_dhcid(judge, lease, &record->host));
 }
 
+/* Returns whether a record is a PTR record whose host has its address, but no
+ * DHCID. */
+static bool
+is_of_static_host(const struct judge *judge, struct finding record)
+{
+	struct node host;
+	struct rd rdata;
+	size_t t;
+
+	if (record.type != TYPE_PTR)
+		return false;
+	host = evidence_find_node(judge, record.host);
+	record.type = finding_address_type(&record.address);
+	rdata = finding_record(&record).rdata;
+	TARGETS_FOREACH (t, host.targets) {
+		if (snapshot_count(host.records, t, TYPE_DHCID) == 0 &&
+		    snapshot_has(host.records, t, record.type, rdata.base,
+			rdata.end))
+			return true;
+	}
+	return false;
+}
+
 /* Returns whether a lease with another name proves that a record is stale. */
 static bool
 supersedes(struct judge *judge, const struct lease *lease,
@@ -83,6 +105,16 @@ supersedes(struct judge *judge, const struct lease *lease,
 	if (lease->predates_reload &&
 	    !evidence_is_registered(judge, &lease->address,
 		evidence_compute_dhcid(judge, lease, &lease->name)))
+		return false;
+	/*
+	 * Ignore a lease that is older than the record. Suppose that the other
+	 * server of a pair has just renamed the host, and their link is down.
+	 * Test: test_rules, "renamed after the lease".
+	 */
+	if (evidence_is_newer(judge, record, lease))
+		return false;
+	if (is_of_static_host(judge, *record) &&
+	    !claim_can_register(judge, lease))
 		return false;
 	/*
 	 * Require proof that Kea wrote the address. Suppose that the operator
@@ -128,10 +160,16 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 		return is_wanted ? REASON_CORRECT : REASON_UNKNOWN;
 	/* Kea erases the name of an ended lease, but keeps its identifier. */
 	is_owner = is_client_of(judge, lease, record);
+	/*
+	 * Distrust a lease that is older than the record. Suppose that the host
+	 * has returned, and a power cut has taken that from Kea's lease file.
+	 * Test: test_rules, "ended before the record was written".
+	 */
 	if (lease->state == LEASE_ENDED)
-		return is_owner ? REASON_ENDED
-				: judge_without_proof(judge, record,
-				      REASON_NO_LEASE);
+		return is_owner && !evidence_is_newer(judge, record, lease)
+			   ? REASON_ENDED
+			   : judge_without_proof(judge, record,
+				 REASON_NO_LEASE);
 	/* The DHCID records that would protect this one may be unread. */
 	if (evidence_is_hidden(judge, lease->name) ||
 	    evidence_is_hidden(judge, reverse_name(&lease->address)))
@@ -156,12 +194,29 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 	return judge_without_proof(judge, record, REASON_OTHER_LEASE);
 }
 
+/* If several DHCP servers know the address, they must agree. */
+static enum finding_reason
+judge_by_leases(struct judge *judge, const struct finding *record,
+    struct lease_list leases)
+{
+	enum finding_reason reason;
+	size_t i;
+
+	if (leases.count == 0)
+		return judge_without_proof(judge, record, REASON_NO_LEASE);
+	reason = judge_by_lease(judge, record, &leases.leases[0]);
+	for (i = 1; i < leases.count; i++) {
+		if (judge_by_lease(judge, record, &leases.leases[i]) != reason)
+			return REASON_UNKNOWN;
+	}
+	return reason;
+}
+
 enum finding_reason
 stale_judge_record(struct judge *judge, const struct finding *record,
     struct lease_list leases)
 {
 	enum finding_reason reason;
-	size_t i;
 
 	/*
 	 * Keep a reverse name while its host has to wait. Suppose that the
@@ -171,14 +226,15 @@ stale_judge_record(struct judge *judge, const struct finding *record,
 	 */
 	if (is_deferred(judge, record->host))
 		return REASON_UNKNOWN;
-	if (leases.count == 0)
-		return judge_without_proof(judge, record, REASON_NO_LEASE);
-	/* If several DHCP servers know the address, they must agree. */
-	reason = judge_by_lease(judge, record, &leases.leases[0]);
-	for (i = 1; i < leases.count; i++) {
-		if (judge_by_lease(judge, record, &leases.leases[i]) != reason)
-			return REASON_UNKNOWN;
-	}
+	reason = judge_by_leases(judge, record, leases);
+	/*
+	 * Keep the PTR record of a static name until another lease replaces it,
+	 * as Kea does. Suppose that the operator has made a host's name static.
+	 * Test: test_rules, "made static".
+	 */
+	if (reason != REASON_CORRECT && reason != REASON_REASSIGNED &&
+	    is_of_static_host(judge, *record))
+		return REASON_UNKNOWN;
 	return judge->has_failed ? REASON_UNKNOWN : reason;
 }
 
@@ -215,27 +271,17 @@ judge_on_targets(struct judge *judge, const struct node *node,
 	return is_judged;
 }
 
-static int
-compare_name(const void *name, const void *element)
-{
-	const struct lease *const *lease = element;
-
-	return name_cmp(name, &(*lease)->name);
-}
-
 /* Returns whether the client of a DHCID has a lease that wants this name. */
 static bool
 is_claimed(struct judge *judge, const struct name *name,
     const struct dhcid *dhcid)
 {
-	size_t i = array_find(name, judge->by_name, judge->nleases,
-	    sizeof(struct lease *), compare_name);
+	struct namesakes namesakes = evidence_find_namesakes(judge, name);
+	size_t i;
 
-	for (; i < judge->nleases; i++) {
-		const struct lease *lease = judge->by_name[i];
+	for (i = 0; i < namesakes.count; i++) {
+		const struct lease *lease = namesakes.leases[i];
 
-		if (!name_eq(&lease->name, name))
-			break;
 		if (lease->wants_address &&
 		    evidence_identifies(judge, dhcid, lease, name))
 			return true;

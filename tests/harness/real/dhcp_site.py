@@ -35,6 +35,8 @@ KEA_GROUP = {**KEA_KEY.config(), "zones": ZONES, "leases_only": True,
              "types": ["default", "DHCID"]}
 KEA_USER = "_kea"  # of Debian's packages
 LIFETIME_S = 3600
+AGE_ERROR_S = 5  # after this, a lease is known to predate a reload or a stamp
+BLOCKED = 4  # an exit status of "leases"
 COARSE_CLOCK_S = 0.02  # time(3) can lag by a tick
 BARRIER = "barrier.invalid."
 SUBNETS = {4: {"192.0.2.0/25": "192.0.2.100-192.0.2.126",
@@ -282,6 +284,22 @@ class Tee(socketserver.UDPServer):
 
 def all_data(server):
     return set().union(*(data(server, zone) for zone in server.zones))
+
+
+def listed(output):
+    """The lines about hosts, shortened to "verdict label number"."""
+    return set(map(" ".join, re.findall(
+        r"(?m)^([a-z]+) +([^. ]+)\S* \S+[.:](\w+)(?: \(|: )", output)))
+
+
+def addresses(server, label):
+    return {line.split()[3] for line in server.axfr()
+            if re.match(rf"{label}\.\S+ \d+ A+ ", line)}
+
+
+def assert_address(dhcp, label, *expected):
+    dhcp.wait_equal()
+    assert addresses(dhcp.rig.servers[0], label) == set(expected)
 
 
 class DhcpSite:

@@ -251,6 +251,77 @@ test_lease_from_before_the_reload_is_marked(void **state)
 	assert_true(lease.predates_reload);
 }
 
+/* The reload was at 950. */
+static void
+test_times_of_a_lease(void **state)
+{
+	static const struct {
+		const char *members, *ha_state;
+		uint64_t known_s;
+	} rows[] = {
+	    {"'state': 0", "hot-standby", 900},
+	    {"'state': 2, 'valid-lft': 70", "hot-standby", 970},
+	    {"'state': 3, 'valid-lft': 0, 'cltt': 960", "hot-standby", NOW_S},
+	    {"'state': 2, 'valid-lft': 0, 'cltt': 960", "hot-standby", NOW_S},
+	    {"'state': 3, 'valid-lft': 0, 'cltt': 960", "load-balancing", 960},
+	    {"'state': 3, 'valid-lft': 0", "hot-standby", 900},
+	};
+	struct lease lease;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEMS(rows); i++) {
+		assert_true(kea_json_check_status(&ipv4,
+		    success("{'reload': 50, 'high-availability': "
+			    "[{'ha-servers': {'local': {'state': '%s'}}}]}",
+			rows[i].ha_state)));
+		assert_true(read_lease(&ipv4, rows[i].members, &lease));
+		check_row_int(rows[i].members, lease.known_s, rows[i].known_s);
+	}
+}
+
+static void
+test_time_for_which_a_lease_is_reused(void **state)
+{
+	static const struct {
+		const char *global, *subnet, *lifetime;
+		uint64_t reuse_s;
+	} rows[] = {
+	    {"", "", "'valid-lft': 400", 0},
+	    {"", "", "'valid-lft': 4294967295", UINT32_MAX},
+	    {"'cache-threshold': 0.25,", "", "'valid-lft': 400", 100},
+	    {"'cache-threshold': 0.25,", "'cache-threshold': 0.0,",
+		"'valid-lft': 400", 0},
+	    {"'cache-threshold': 0.25,", "'cache-max-age': 60,",
+		"'valid-lft': 400", 60},
+	    {"'cache-threshold': 0.25,", "'cache-max-age': 0,",
+		"'valid-lft': 400", 0},
+	    {"'cache-max-age': 300,", "'cache-threshold': 0.5,",
+		"'valid-lft': 400", 200},
+	    {"'cache-max-age': 300,", "", "'valid-lft': 400", 300},
+	    {"'cache-threshold': -1e300,", "", "'valid-lft': 400", 0},
+	    {"'cache-threshold': 1e300,", "", "'valid-lft': 400", 0},
+	};
+	struct lease_list list = {NULL, 0};
+	struct kea_page page;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEMS(rows); i++) {
+		config.nscopes = 0;
+		assert_true(kea_json_read_config(&ipv4,
+		    success("{'Dhcp4': {" UPDATES_ON "%s 'subnet4': "
+			    "[{%s 'id': 1, 'subnet': '192.0.2.0/24'}]}}",
+			rows[i].global, rows[i].subnet),
+		    &config));
+		assert_true(kea_json_read_leases(&ipv4,
+		    success(LEASE, rows[i].lifetime), &config, NOW_S, &list,
+		    &page));
+		assert_int_equal(list.leases[i].reuse_s, rows[i].reuse_s);
+	}
+	free(list.leases);
+}
+
 static void
 test_server_without_updates_adds_no_scope(void **state)
 {
@@ -335,6 +406,39 @@ test_server_without_contact_is_not_trusted(void **state)
 	}
 }
 
+/* The first relationship of this hub is the one that varies. */
+static void
+test_standby_is_not_trusted_with_a_repair(void **state)
+{
+	static const struct {
+		const char *role, *state;
+		bool is_standby;
+	} rows[] = {
+	    {"standby", "hot-standby", true},
+	    {"primary", "hot-standby", false},
+	    {"standby", "partner-in-maintenance", false},
+	    {"secondary", "load-balancing", false},
+	};
+	struct kea_server server = {.is_repairing = false};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEMS(rows); i++) {
+		struct kea_response response = success(
+		    "{'high-availability': ["
+		    "{'ha-servers': {'local': {'role': '%s', 'state': '%s'}}},"
+		    "{'ha-servers': {'local': {'state': 'hot-standby'}}}]}",
+		    rows[i].role, rows[i].state);
+
+		server.is_repairing = false;
+		assert_true(kea_json_check_status(&server, response));
+		server.is_repairing = true;
+		assert_int_equal(kea_json_check_status(&server, response),
+		    !rows[i].is_standby);
+		assert_int_equal(server.is_standby, rows[i].is_standby);
+	}
+}
+
 int
 main(void)
 {
@@ -348,6 +452,9 @@ main(void)
 	    cmocka_unit_test(test_dhcid_matches_the_examples_of_rfc_4701),
 	    cmocka_unit_test(test_only_a_synchronised_server_is_trusted),
 	    cmocka_unit_test(test_server_without_contact_is_not_trusted),
+	    cmocka_unit_test(test_standby_is_not_trusted_with_a_repair),
+	    cmocka_unit_test(test_times_of_a_lease),
+	    cmocka_unit_test(test_time_for_which_a_lease_is_reused),
 	};
 
 	kea_json_init(abort);
