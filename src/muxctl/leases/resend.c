@@ -5,10 +5,16 @@
 #include "lib/dns/reverse.h"
 #include "lib/net/sock.h"
 #include "muxctl/leases/array.h"
+#include "muxctl/leases/evidence.h"
 #include "muxctl/leases/repair_log.h"
+#include "muxctl/leases/spot_check.h"
 
-#define WINDOW 256 /* leases; a quarter of the queue of kea-dhcp-ddns */
-#define SEND_INTERVAL_US 5000 /* protects its socket buffer */
+/* Leases. The socket of kea-dhcp-ddns holds 166 with Linux's default buffer,
+ * and must also take those of the clients while that process pauses. */
+#define WINDOW 128
+#define LOOKAHEAD 32 /* leases; kea-dhcp-ddns works on so many at once */
+#define SEND_INTERVAL_US 5000 /* leaves Kea time for its clients */
+#define QUERY_INTERVAL_US 200000
 #define SURVEY_INTERVAL_US 1000000
 #define STALL_TIMEOUT_US 10000000
 
@@ -17,7 +23,7 @@ struct entry {
 	struct addr address;
 	size_t group; /* stands for its scope and its forward zone */
 	size_t rank; /* its position within the group */
-	bool is_in_flight; /* it was sent, and is still missing */
+	bool is_in_flight; /* it was sent, and no survey has found it since */
 	size_t number; /* counts the leases that were sent, from 1 */
 };
 
@@ -29,8 +35,10 @@ struct resend {
 	size_t next; /* the first that has not had its turn */
 	size_t nsent;
 	size_t ndequeued; /* of those, known to have left the queue */
+	size_t first_queued; /* no entry before it may be in the queue */
 	size_t nin_flight;
-	struct lease_list rivals; /* those with the name of the current one */
+	bool is_survey_fresh; /* there has been no wait since the last one */
+	struct lease_list current; /* from Kea, about the lease to be sent */
 	uint64_t progress_us; /* when the last one was sent, or appeared */
 };
 
@@ -125,8 +133,8 @@ has_new_rival(const struct resend *resend, const struct lease *lease)
 {
 	size_t i;
 
-	for (i = 0; i < resend->rivals.count; i++) {
-		const struct lease *rival = &resend->rivals.leases[i];
+	for (i = 0; i < resend->current.count; i++) {
+		const struct lease *rival = &resend->current.leases[i];
 		const struct lease *known =
 		    find_lease(&resend->survey->judge, &rival->address);
 
@@ -136,6 +144,45 @@ has_new_rival(const struct resend *resend, const struct lease *lease)
 			return true;
 	}
 	return false;
+}
+
+/*
+ * Returns whether the address of a lease still has that client and name.
+ * Suppose that the host has released it since the survey: Kea would send it.
+ * Test: test_lease_is_not_sent_after_it_has_changed.
+ */
+static bool
+is_unchanged(struct resend *resend, const struct lease *lease)
+{
+	struct judge *judge = &resend->survey->judge;
+	struct dhcid dhcid = evidence_compute_dhcid(judge, lease, &lease->name);
+	const struct lease *current = resend->current.leases;
+
+	return resend->current.count == 1 &&
+	       current->wants_address == lease->wants_address &&
+	       current->wants_ptr == lease->wants_ptr &&
+	       evidence_identifies(judge, &dhcid, current, &current->name);
+}
+
+/* Reads a lease and its namesakes again, and sets *is_due to whether the
+ * verdict of the survey still holds. Returns false if the server fails. */
+static bool
+reread_lease(struct resend *resend, struct kea_server *server,
+    const struct lease *lease, bool *is_due)
+{
+	const struct lease_config *config = &resend->survey->judge.config;
+
+	resend->current.count = 0;
+	if (!kea_control_read_lease(server, config, &lease->address,
+		&resend->current))
+		return false;
+	*is_due = is_unchanged(resend, lease);
+	resend->current.count = 0;
+	if (!kea_control_read_by_name(server, config, &lease->name,
+		&resend->current))
+		return false;
+	*is_due = *is_due && !has_new_rival(resend, lease);
+	return true;
 }
 
 /* Returns whether a deletion at a lease's reverse name is still to be done. The
@@ -162,16 +209,15 @@ send_entry(struct resend *resend, struct entry *entry)
 	struct survey *survey = resend->survey;
 	const struct lease *lease = find_lease(&survey->judge, &entry->address);
 	struct kea_server *server;
+	bool is_due;
 
 	if (!is_missing(&survey->judge, lease) ||
 	    awaits_deletion(&survey->judge, lease))
 		return true;
 	server = &survey->servers[lease->scope->server];
-	resend->rivals.count = 0;
-	if (!kea_control_read_by_name(server, &survey->judge.config,
-		&lease->name, &resend->rivals))
+	if (!reread_lease(resend, server, lease, &is_due))
 		return survey_fail(survey, server->path, server->error);
-	if (has_new_rival(resend, lease))
+	if (!is_due)
 		return true;
 	repair_log_lease(&survey->judge.snapshot,
 	    finding_of_lease(&survey->judge.found, lease));
@@ -185,17 +231,84 @@ send_entry(struct resend *resend, struct entry *entry)
 	return true;
 }
 
+/* Returns whether the next entry can have its turn without a new survey. */
+static bool
+is_survey_valid(struct resend *resend)
+{
+	const struct judge *judge = &resend->survey->judge;
+	const struct lease *lease =
+	    find_lease(judge, &resend->entries[resend->next].address);
+
+	return resend->is_survey_fresh || !is_missing(judge, lease) ||
+	       spot_check_is_as_surveyed(resend->survey, lease);
+}
+
 static bool
 fill_window(struct resend *resend)
 {
 	while (resend->next < resend->count &&
-	       resend->nsent - resend->ndequeued < WINDOW) {
+	       resend->nsent - resend->ndequeued < WINDOW &&
+	       is_survey_valid(resend)) {
 		if (!send_entry(resend, &resend->entries[resend->next++]))
 			return false;
 		resend->survey->show_progress("Sending leases", resend->next,
 		    resend->count);
 	}
 	return true;
+}
+
+/* Notes that the lease of an entry has appeared in DNS. */
+static void
+note_arrival(struct resend *resend, size_t index)
+{
+	size_t number = resend->entries[index].number;
+
+	resend->progress_us = mono_us();
+	if (number > resend->ndequeued) {
+		resend->ndequeued = number;
+		resend->first_queued = index + 1;
+	}
+}
+
+/* Makes room in the window without a survey. Returns whether it did. */
+static bool
+query_window(struct resend *resend)
+{
+	const struct judge *judge = &resend->survey->judge;
+	size_t ndequeued = resend->ndequeued, i;
+
+	for (i = resend->first_queued; i < resend->next; i++) {
+		const struct entry *entry = &resend->entries[i];
+		enum msg_answer result;
+
+		if (!entry->is_in_flight)
+			continue;
+		if (entry->number > resend->ndequeued + LOOKAHEAD)
+			break;
+		result = spot_check_find(resend->survey,
+		    finding_of_lease(&judge->found,
+			find_lease(judge, &entry->address)));
+		if (result == MSG_ANSWER_FAILED)
+			break;
+		if (result == MSG_ANSWER_FOUND)
+			note_arrival(resend, i);
+	}
+	return resend->ndequeued > ndequeued;
+}
+
+/* Waits until more leases can be sent. Returns false if a survey is due. */
+static bool
+wait_for_room(struct resend *resend)
+{
+	uint64_t deadline_us = mono_us() + SURVEY_INTERVAL_US;
+
+	resend->is_survey_fresh = false;
+	while (mono_us() < deadline_us) {
+		sock_poll(NULL, 0, mono_us() + QUERY_INTERVAL_US);
+		if (resend->next < resend->count && query_window(resend))
+			return true;
+	}
+	return false;
 }
 
 /* Finishes the leases that the last survey no longer finds missing. */
@@ -205,6 +318,7 @@ advance_window(struct resend *resend)
 	const struct judge *judge = &resend->survey->judge;
 	size_t i;
 
+	resend->is_survey_fresh = true;
 	for (i = 0; i < resend->next; i++) {
 		struct entry *entry = &resend->entries[i];
 		const struct lease *lease = find_lease(judge, &entry->address);
@@ -214,12 +328,9 @@ advance_window(struct resend *resend)
 		entry->is_in_flight = false;
 		resend->nin_flight--;
 		/* If it has ended or lost its name, it may still be queued. */
-		if (lease == NULL ||
-		    finding_of_lease(&judge->found, lease) != NULL)
-			continue;
-		resend->progress_us = mono_us();
-		if (entry->number > resend->ndequeued)
-			resend->ndequeued = entry->number;
+		if (lease != NULL &&
+		    finding_of_lease(&judge->found, lease) == NULL)
+			note_arrival(resend, i);
 	}
 }
 
@@ -237,7 +348,8 @@ send_all(struct resend *resend)
 			    "kea-dhcp-ddns");
 			return true;
 		}
-		sock_poll(NULL, 0, mono_us() + SURVEY_INTERVAL_US);
+		if (wait_for_room(resend))
+			continue;
 		if (!survey_run(survey))
 			return false;
 		advance_window(resend);
@@ -248,7 +360,7 @@ send_all(struct resend *resend)
 bool
 resend_run(struct survey *survey)
 {
-	struct resend resend = {.survey = survey};
+	struct resend resend = {.survey = survey, .is_survey_fresh = true};
 	bool ok;
 
 	if (survey->judge.nleases == 0)
@@ -258,7 +370,7 @@ resend_run(struct survey *survey)
 		return survey_fail(survey, "leases", "out of memory");
 	list_missing(&resend);
 	ok = send_all(&resend);
-	free(resend.rivals.leases);
+	free(resend.current.leases);
 	free(resend.entries);
 	return ok;
 }

@@ -1,0 +1,101 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/leases/spot_check.h"
+
+#include "lib/dns/dns.h"
+#include "lib/dns/rdata.h"
+#include "muxctl/leases/evidence.h"
+
+/* Starts the queries for the owner of a finding's record. Returns its node. */
+static struct node
+begin(struct survey *survey, const struct finding *wanted)
+{
+	struct node node =
+	    evidence_find_node(&survey->judge, finding_record(wanted).owner);
+
+	session_begin(survey->session, node.zone, node.targets);
+	return node;
+}
+
+/* Queries a target for the RRset of a finding's record. With MSG_ANSWER_FOUND,
+ * sets the address or the host of that finding to the first record. */
+static enum msg_answer
+query(struct session *session, size_t target, struct finding *record)
+{
+	struct name owner = finding_record(record).owner;
+	struct rr answer;
+	enum msg_answer result =
+	    session_query(session, target, &owner, record->type, &answer);
+
+	if (result != MSG_ANSWER_FOUND)
+		return result;
+	if (record->type != TYPE_PTR)
+		return rdata_read_address(record->type, answer.rdata,
+			   &record->address)
+			   ? MSG_ANSWER_FOUND
+			   : MSG_ANSWER_FAILED;
+	name_read(&answer.rdata, &record->host);
+	if (!rd_ok(&answer.rdata))
+		return MSG_ANSWER_FAILED;
+	name_lower(&record->host);
+	return MSG_ANSWER_FOUND;
+}
+
+enum msg_answer
+spot_check_find(struct survey *survey, const struct finding *missing)
+{
+	struct node node = begin(survey, missing);
+	size_t t;
+
+	TARGETS_FOREACH (t, node.targets) {
+		struct finding found = *missing;
+		enum msg_answer result = query(survey->session, t, &found);
+
+		if (result != MSG_ANSWER_FOUND)
+			return result;
+		if (!finding_is_same_host(&found, missing))
+			return MSG_ANSWER_NONE;
+	}
+	return MSG_ANSWER_FOUND;
+}
+
+/* Returns whether each target has the wanted record, none of its type, or the
+ * one that the survey has seen. */
+static bool
+has_nothing_new(struct survey *survey, const struct finding *wanted)
+{
+	struct node node = begin(survey, wanted);
+	size_t t;
+
+	TARGETS_FOREACH (t, node.targets) {
+		struct finding found = *wanted;
+		enum msg_answer result = query(survey->session, t, &found);
+		struct rd rdata = finding_record(&found).rdata;
+
+		if (result == MSG_ANSWER_FAILED)
+			return false;
+		if (!finding_is_same_host(&found, wanted) &&
+		    !snapshot_has(node.records, t, found.type, rdata.base,
+			rdata.end))
+			return false;
+	}
+	return true;
+}
+
+bool
+spot_check_is_as_surveyed(struct survey *survey, const struct lease *lease)
+{
+	struct finding wanted = {.type = finding_address_type(&lease->address),
+	    .host = lease->name,
+	    .address = lease->address};
+	/* Kea's prerequisites protect a new name (RFC 4703 5.3.1). A query for
+	 * it could also match a wildcard. */
+	bool is_protected =
+	    lease->scope->needs_own_dhcid &&
+	    snapshot_find(&survey->judge.snapshot, &lease->name).count == 0;
+
+	if (lease->wants_address && !is_protected &&
+	    !has_nothing_new(survey, &wanted))
+		return false;
+	wanted.type = TYPE_PTR;
+	return !lease->wants_ptr || has_nothing_new(survey, &wanted);
+}
