@@ -4,6 +4,7 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/reverse.h"
 #include "lib/dns/text.h"
+#include "muxctl/leases/evidence.h"
 #include "muxctl/leases/listing.h"
 
 /* A lead of this many skipped leases is no evidence of a wrong suffix. Their
@@ -75,15 +76,6 @@ has_suffix(const struct lease *lease)
 	return name_eq(&domain, &lease->scope->suffix);
 }
 
-static bool
-has_ptr(const struct judge *judge, const struct lease *lease)
-{
-	struct name reverse = reverse_name(&lease->address);
-
-	return snapshot_match(snapshot_find(&judge->snapshot, &reverse),
-		   TYPE_PTR, lease->name.data, lease->name.len) != NULL;
-}
-
 /* Returns whether a lease is skipped because Kea's suffix is wrong or a zone is
  * not listed, rather than because of the name that its client has asked for. */
 static bool
@@ -98,7 +90,7 @@ is_misconfigured(const struct judge *judge, const struct lease *lease)
 	if (lease->is_unlisted_zone_served)
 		return true;
 	/* A PTR record shows that Kea updates the domain on another server. */
-	if (finding->type == TYPE_PTR || has_ptr(judge, lease))
+	if (finding->type == TYPE_PTR || evidence_has_ptr(judge, lease))
 		return false;
 	if (finding->reason == REASON_INVALID_NAME)
 		return !lease_has_valid_suffix(lease);

@@ -130,6 +130,15 @@ evidence_is_registered(const struct judge *judge, const struct addr *address,
 }
 
 bool
+evidence_has_ptr(const struct judge *judge, const struct lease *lease)
+{
+	struct name reverse = reverse_name(&lease->address);
+
+	return snapshot_match(snapshot_find(&judge->snapshot, &reverse),
+		   TYPE_PTR, lease->name.data, lease->name.len) != NULL;
+}
+
+bool
 evidence_is_hidden(const struct judge *judge, struct name name)
 {
 	const struct name *zone = evidence_find_zone(judge, &name);
@@ -167,19 +176,23 @@ evidence_is_newer(struct judge *judge, const struct finding *record,
 {
 	struct name reverse = reverse_name(&record->address);
 	const struct name *zone = evidence_find_zone(judge, &reverse);
-	uint64_t written_s;
+	bool is_synced = zone != NULL && conf_is_synced(judge->conf, zone);
+	uint64_t trusted_s = lease->complete_s;
 
-	/*
-	 * Prefer the stamp of the reverse name. Suppose that another lease of
-	 * the host ends: Kea's removal changes nothing, but stamps the host.
-	 * Test: test_rules, "only its host has a later stamp".
-	 */
-	if (zone != NULL && conf_is_synced(judge->conf, zone) &&
+	if (is_synced &&
 	    evidence_is_registered(judge, &record->address, record->dhcid))
-		written_s = find_written_s(judge, reverse, TYPE_DHCID);
-	else
-		written_s = find_address_written_s(judge, *record);
-	return written_s > lease->known_s + STAMP_ERROR_S;
+		return find_written_s(judge, reverse, TYPE_DHCID) >
+		       lease->known_s + STAMP_ERROR_S;
+	/* A hidden zone must not make a repair delete more. */
+	if (is_synced && evidence_is_hidden(judge, reverse))
+		trusted_s = lease->known_s;
+	/*
+	 * Heed the host's stamp only if Kea may lack a lease. Suppose that
+	 * another lease of the host ends: its removal changes nothing, but
+	 * leaves a stamp. Test: test_rules, "only its host has a later stamp".
+	 */
+	return find_address_written_s(judge, *record) >
+	       trusted_s + STAMP_ERROR_S;
 }
 
 bool

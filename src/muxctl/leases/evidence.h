@@ -51,6 +51,8 @@ bool evidence_read_dhcid(const struct node *node, size_t target,
  * record. */
 bool evidence_has_dhcid(const struct judge *judge, struct name name,
     const struct dhcid *dhcid);
+/* Returns whether any target has the PTR record of a lease. */
+bool evidence_has_ptr(const struct judge *judge, const struct lease *lease);
 /* Returns whether Kea has registered an address for the client and the name of
  * a DHCID. Its update leaves the DHCID at the reverse name (RFC 4703 5.4). An
  * edit by hand does not, and neither does a lost update. */

@@ -71,7 +71,7 @@ rivals_begin(struct judge *judge, struct namesakes namesakes)
 			continue;
 		has_hidden |=
 		    evidence_is_hidden(judge, reverse_name(&lease->address));
-		if (*former == NULL &&
+		if (*former == NULL && evidence_has_ptr(judge, lease) &&
 		    evidence_is_registered(judge, &lease->address,
 			compute_own_dhcid(judge, lease)))
 			*former = lease;

@@ -15,7 +15,7 @@ struct lease_pair {
 
 /* The contest for one name. */
 struct rivals {
-	/* The newest leases that Kea has registered under the name. */
+	/* The newest leases that still have their PTR and DHCID records. */
 	struct lease_pair former;
 	/* Several clients want it, and a hidden zone may show who had it. */
 	bool is_former_unknown;

@@ -148,6 +148,20 @@ supersedes(struct judge *judge, const struct lease *lease,
 	       zone_set_find(&judge->zones, &record->host);
 }
 
+/*
+ * Distrust a lease that is older than its record. Suppose that the host has
+ * returned, and a power cut has taken that from Kea's lease file.
+ * Test: test_rules, "ended before the record was written".
+ */
+static enum finding_reason
+judge_by_ended_lease(struct judge *judge, const struct finding *record,
+    const struct lease *lease)
+{
+	if (evidence_is_newer(judge, record, lease))
+		return judge_without_proof(judge, record, REASON_OLDER_LEASE);
+	return REASON_ENDED;
+}
+
 static enum finding_reason
 judge_by_lease(struct judge *judge, const struct finding *record,
     const struct lease *lease)
@@ -160,16 +174,10 @@ judge_by_lease(struct judge *judge, const struct finding *record,
 		return is_wanted ? REASON_CORRECT : REASON_UNKNOWN;
 	/* Kea erases the name of an ended lease, but keeps its identifier. */
 	is_owner = is_client_of(judge, lease, record);
-	/*
-	 * Distrust a lease that is older than the record. Suppose that the host
-	 * has returned, and a power cut has taken that from Kea's lease file.
-	 * Test: test_rules, "ended before the record was written".
-	 */
 	if (lease->state == LEASE_ENDED)
-		return is_owner && !evidence_is_newer(judge, record, lease)
-			   ? REASON_ENDED
-			   : judge_without_proof(judge, record,
-				 REASON_NO_LEASE);
+		return is_owner ? judge_by_ended_lease(judge, record, lease)
+				: judge_without_proof(judge, record,
+				      REASON_NO_LEASE);
 	/* The DHCID records that would protect this one may be unread. */
 	if (evidence_is_hidden(judge, lease->name) ||
 	    evidence_is_hidden(judge, reverse_name(&lease->address)))

@@ -179,7 +179,8 @@ def test_timer_on_a_standby_alone_raises_the_alarm(dhcp):
     for _ in range(2):
         dhcp.repair()
         assert "repair skipped" in dhcp.daemon.ctl()
-    assert not ctl_json(dhcp.daemon, "status")["leases_repair"]["ok"]
+    result = ctl_json(dhcp.daemon, "status")["leases_repair"]
+    assert result["skipped"] and not result["ok"]
     dhcp.daemon.reload(leases_overdue_s=5)  # instead of 2400
     wait_for(lambda: run_timer().startswith(
         "ddns-mux is degraded: no repair is made here, because Kea is a "

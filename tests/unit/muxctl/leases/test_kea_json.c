@@ -251,20 +251,28 @@ test_lease_from_before_the_reload_is_marked(void **state)
 	assert_true(lease.predates_reload);
 }
 
-/* The reload was at 950. */
+/* The reload was at 500. */
 static void
 test_times_of_a_lease(void **state)
 {
 	static const struct {
 		const char *members, *ha_state;
-		uint64_t known_s;
+		uint64_t known_s, complete_s;
 	} rows[] = {
-	    {"'state': 0", "hot-standby", 900},
-	    {"'state': 2, 'valid-lft': 70", "hot-standby", 970},
-	    {"'state': 3, 'valid-lft': 0, 'cltt': 960", "hot-standby", NOW_S},
-	    {"'state': 2, 'valid-lft': 0, 'cltt': 960", "hot-standby", NOW_S},
-	    {"'state': 3, 'valid-lft': 0, 'cltt': 960", "load-balancing", 960},
-	    {"'state': 3, 'valid-lft': 0", "hot-standby", 900},
+	    {"'state': 0", "hot-standby", 900, NOW_S},
+	    {"'state': 0", "load-balancing", 900, 900},
+	    {"'state': 2, 'valid-lft': 70", "hot-standby", 970, NOW_S},
+	    {"'state': 2, 'valid-lft': 70, 'cltt': 400", "hot-standby", 470,
+		470},
+	    {"'state': 2, 'valid-lft': 70, 'cltt': 600", "load-balancing", 670,
+		700},
+	    {"'state': 3, 'valid-lft': 0", "hot-standby", NOW_S, NOW_S},
+	    {"'state': 2, 'valid-lft': 0", "hot-standby", NOW_S, NOW_S},
+	    {"'state': 3, 'valid-lft': 0", "load-balancing", 900, 900},
+	    {"'state': 3, 'valid-lft': 0, 'cltt': 600", "load-balancing", 700,
+		700},
+	    {"'state': 3, 'valid-lft': 0, 'cltt': 400", "hot-standby", 400,
+		400},
 	};
 	struct lease lease;
 	size_t i;
@@ -272,11 +280,13 @@ test_times_of_a_lease(void **state)
 	(void)state;
 	for (i = 0; i < NELEMS(rows); i++) {
 		assert_true(kea_json_check_status(&ipv4,
-		    success("{'reload': 50, 'high-availability': "
+		    success("{'reload': 500, 'high-availability': "
 			    "[{'ha-servers': {'local': {'state': '%s'}}}]}",
 			rows[i].ha_state)));
 		assert_true(read_lease(&ipv4, rows[i].members, &lease));
 		check_row_int(rows[i].members, lease.known_s, rows[i].known_s);
+		check_row_int(rows[i].members, lease.complete_s,
+		    rows[i].complete_s);
 	}
 }
 
