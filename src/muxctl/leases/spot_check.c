@@ -81,19 +81,31 @@ has_nothing_new(struct survey *survey, const struct finding *wanted)
 	return true;
 }
 
+/*
+ * Returns whether the name of a lease needs no query, which could match a
+ * wildcard. Kea's prerequisites protect a new name of another client (RFC 4703
+ * 5.3.1). A new lease of the same client shows only on its own DHCP server.
+ */
+static bool
+is_protected(const struct survey *survey, const struct lease *lease)
+{
+	size_t nservers = 0, i;
+
+	for (i = 0; i < survey->nservers; i++)
+		nservers +=
+		    survey->servers[i].family == lease->address.sa.sa_family;
+	return nservers == 1 && lease->scope->needs_own_dhcid &&
+	       snapshot_find(&survey->judge.snapshot, &lease->name).count == 0;
+}
+
 bool
 spot_check_is_as_surveyed(struct survey *survey, const struct lease *lease)
 {
 	struct finding wanted = {.type = finding_address_type(&lease->address),
 	    .host = lease->name,
 	    .address = lease->address};
-	/* Kea's prerequisites protect a new name (RFC 4703 5.3.1). A query for
-	 * it could also match a wildcard. */
-	bool is_protected =
-	    lease->scope->needs_own_dhcid &&
-	    snapshot_find(&survey->judge.snapshot, &lease->name).count == 0;
 
-	if (lease->wants_address && !is_protected &&
+	if (lease->wants_address && !is_protected(survey, lease) &&
 	    !has_nothing_new(survey, &wanted))
 		return false;
 	wanted.type = TYPE_PTR;
