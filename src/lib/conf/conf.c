@@ -3,6 +3,7 @@
 
 #include <sys/mman.h>
 
+#include "lib/base/shell.h"
 #include "lib/conf/conf_internal.h"
 
 #define ARENA_SIZE ((size_t)64 << 20) /* enough for over 100,000 keys */
@@ -99,6 +100,52 @@ bool
 zone_set_covers(const struct zone_set *set, const struct name *name)
 {
 	return set->count == 0 || zone_set_find(set, name) != NULL;
+}
+
+/* Returns the sets of zones in the configuration one by one, and then NULL. */
+static const struct zone_set *
+configured_set(const struct conf *conf, size_t index)
+{
+	if (index < conf->nclients)
+		return &conf->clients[index].zones;
+	index -= conf->nclients;
+	if (index < conf->ntargets)
+		return &conf->targets[index].zones;
+	return index == conf->ntargets ? &conf->sync_zones : NULL;
+}
+
+bool
+conf_list_zones(const struct conf *conf, struct zone_set *zones)
+{
+	const struct zone_set *set;
+	size_t i, k, capacity = 1; /* calloc(0) may return NULL */
+
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++)
+		capacity += set->count;
+	zones->count = 0;
+	zones->names = calloc(capacity, sizeof(*zones->names));
+	if (zones->names == NULL)
+		return false;
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
+		for (k = 0; k < set->count; k++) {
+			if (!name_is_root(&set->names[k]))
+				zones->names[zones->count++] = set->names[k];
+		}
+	}
+	zone_set_sort(zones);
+	return true;
+}
+
+bool
+conf_is_updatable(const struct conf *conf, const struct name *zone)
+{
+	size_t i;
+
+	for (i = 0; i < conf->nclients; i++) {
+		if (zone_set_covers(&conf->clients[i].zones, zone))
+			return true;
+	}
+	return false;
 }
 
 bool
@@ -294,6 +341,13 @@ conf_select_target(const struct conf *conf, const char *text)
 		found = &conf->targets[i];
 	}
 	return found;
+}
+
+const char *
+conf_target_word(const struct conf_target *target,
+    char buf[CONF_TARGET_WORD_MAX])
+{
+	return shell_quote(target->name, buf, CONF_TARGET_WORD_MAX);
 }
 
 const char *

@@ -224,6 +224,8 @@ bool conf_load_copy(struct conf *conf, const char *file, int fd,
  * file lacks the setting or cannot be parsed. Validates and reports nothing.
  */
 void conf_find_user(const char *file, char *user, size_t size);
+/* Returns whether file can be read, and has only comments and white space. */
+bool conf_is_blank(const char *file);
 /* Unmaps the memory that a loaded configuration does not use. */
 void conf_shrink(struct conf *conf);
 /* Erases the secrets and frees conf, which may be NULL. */
@@ -240,6 +242,12 @@ const struct conf_target *conf_find_target(const struct conf *conf,
  * the only one with this IP address and port (default 53), or NULL. */
 const struct conf_target *conf_select_target(const struct conf *conf,
     const char *text);
+
+#define CONF_TARGET_WORD_MAX (CONF_NAME_MAX + sizeof("''"))
+
+/* Formats a target's name as one word of a shell command. Returns buf. */
+const char *conf_target_word(const struct conf_target *target,
+    char buf[CONF_TARGET_WORD_MAX]);
 
 #define CONF_ADDRESS_TEXT_MAX (ADDR_HOST_SIZE + 6)
 
@@ -273,6 +281,11 @@ const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
 void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
 
+/* Sets *zones to the names in sync_zones and in all "zones", except the root.
+ * The caller frees zones->names. Returns false if out of memory. */
+bool conf_list_zones(const struct conf *conf, struct zone_set *zones);
+/* Returns whether the "zones" of some client key cover this zone. */
+bool conf_is_updatable(const struct conf *conf, const struct name *zone);
 /* Returns the longest timeout_ms of any target, in microseconds. */
 uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
@@ -300,6 +313,8 @@ bool conf_is_sync_metadata(const struct conf *conf, const struct name *name);
 /* Returns whether name is at or below _ddns-mux in this zone, synced or not. */
 bool conf_is_metadata_of(const struct name *zone, const struct name *name);
 
+/* Returns whether the set contains exactly this lowercase name. */
+bool zone_set_contains(const struct zone_set *set, const struct name *name);
 /* Returns the innermost zone of the set that contains name, or NULL. */
 const struct name *zone_set_find(const struct zone_set *set,
     const struct name *name);

@@ -302,18 +302,6 @@ check_sync_zones(struct conf_ctx *ctx)
 }
 
 static bool
-is_updatable(const struct conf *conf, const struct name *zone)
-{
-	size_t i;
-
-	for (i = 0; i < conf->nclients; i++) {
-		if (zone_set_covers(&conf->clients[i].zones, zone))
-			return true;
-	}
-	return false;
-}
-
-static bool
 is_confirmation_explicit(struct conf_ctx *ctx)
 {
 	size_t i;
@@ -340,7 +328,7 @@ warn_sync_zones(struct conf_ctx *ctx)
 	if (ctx->has_error || set->count == 0)
 		return;
 	for (i = 0; i < set->count; i++) {
-		if (!is_updatable(ctx->conf, &set->names[i]))
+		if (!conf_is_updatable(ctx->conf, &set->names[i]))
 			conf_diag_report(ctx, CONF_WARNING, at,
 			    "no key may update the synced zone %s; add it to "
 			    "the \"zones\" of a key in \"incoming_tsig\"",

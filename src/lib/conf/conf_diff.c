@@ -4,6 +4,8 @@
 #include <stdarg.h>
 
 #define FILL_ADVICE "; fill zones outside sync_zones with \"ddns-muxctl sync\""
+/* Of two lists that are longer together, only the changes are reported. */
+#define LISTS_TEXT_MAX 400
 
 struct diff {
 	void (*emit)(void *arg, const char *line);
@@ -41,6 +43,88 @@ format_value(const struct conf_setting *def, const void *base)
 	return NULL;
 }
 
+/* The values of a list, sorted. They point into its canonical text. */
+struct values {
+	char **texts;
+	size_t count;
+};
+
+static int
+compare_texts(const void *a, const void *b)
+{
+	return strcmp(*(char *const *)a, *(char *const *)b);
+}
+
+/* Splits a list in place. No value of a list contains a space, or a quotation
+ * mark. Returns false if out of memory. */
+static bool
+split_values(char *list, struct values *values)
+{
+	char *word;
+
+	values->count = 0;
+	values->texts = calloc(strlen(list), sizeof(*values->texts));
+	if (values->texts == NULL)
+		return false;
+	while ((word = strsep(&list, " ,")) != NULL) {
+		if (*word == '"')
+			values->texts[values->count++] = word;
+	}
+	qsort(values->texts, values->count, sizeof(*values->texts),
+	    compare_texts);
+	return true;
+}
+
+/* Reports the values that are not among the others. Returns their number. */
+static size_t
+emit_extra(struct diff *diff, const char *subject, const struct values *values,
+    const struct values *others, const char *change)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < values->count; i++) {
+		if (bsearch(&values->texts[i], others->texts, others->count,
+			sizeof(*others->texts), compare_texts) != NULL)
+			continue;
+		emit(diff, "%s: %s %s", subject, values->texts[i], change);
+		count++;
+	}
+	return count;
+}
+
+/* Reports what distinguishes two lists, and overwrites them. */
+static void
+compare_lists(struct diff *diff, const char *subject, char *old, char *new)
+{
+	struct values before = {.texts = NULL}, after = {.texts = NULL};
+	size_t count = 0;
+
+	if (split_values(old, &before) && split_values(new, &after)) {
+		count += emit_extra(diff, subject, &before, &after, "removed");
+		count += emit_extra(diff, subject, &after, &before, "added");
+	}
+	if (count == 0)
+		emit(diff, "%s: changed", subject);
+	free(before.texts);
+	free(after.texts);
+}
+
+/* Reports a setting whose canonical texts differ, and may overwrite those. */
+static void
+report_change(struct diff *diff, const char *prefix,
+    const struct conf_setting *def, char *old, char *new)
+{
+	char subject[CONF_DIFF_LINE_MAX];
+
+	snprintf(subject, sizeof(subject), "%s%s", prefix, def->name);
+	if (def->type == CONF_STRINGS &&
+	    strlen(old) + strlen(new) > LISTS_TEXT_MAX)
+		compare_lists(diff, subject, old, new);
+	else
+		emit(diff, "%s: %s -> %s%s", subject, old, new,
+		    def->requires_restart ? " (requires a restart)" : "");
+}
+
 /* Reports changed settings. prefix is "" or e.g. "target pdns-1: ". */
 static void
 compare_group(struct diff *diff, const char *prefix,
@@ -60,9 +144,7 @@ compare_group(struct diff *diff, const char *prefix,
 			emit(diff, "%s%s: cannot compare (out of memory)",
 			    prefix, def->name);
 		else if (strcmp(a, b) != 0)
-			emit(diff, "%s%s: %s -> %s%s", prefix, def->name, a, b,
-			    def->requires_restart ? " (requires a restart)"
-						  : "");
+			report_change(diff, prefix, def, a, b);
 		free(a);
 		free(b);
 	}

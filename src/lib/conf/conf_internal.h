@@ -102,6 +102,32 @@ extern const struct conf_table conf_table_client; /* struct conf_client */
 extern const struct conf_table conf_table_target; /* struct conf_target */
 extern const struct conf_table conf_table_tsig; /* struct conf_tsig */
 
+/* Returns whether a setting of this name, in any group, takes several strings.
+ */
+bool conf_table_is_list(const char *name);
+
+/* The contents of a configuration file. */
+struct conf_text {
+	char *text; /* a string that is empty, or ends with a newline */
+	size_t size; /* bytes allocated */
+	mode_t mode; /* permissions of the file */
+};
+
+/* Reads up to max_len bytes from fd into text, and adds a NUL. Returns an error
+ * message if that fails or the file has a NUL, and otherwise NULL. */
+const char *conf_text_read(int fd, char *text, size_t max_len);
+/* Reads and closes fd, the result of conf_open(). Returns an error message, or
+ * NULL on success. Call conf_text_free() in either case. */
+const char *conf_text_load(int fd, struct conf_text *out);
+/* Erases and frees what conf_text_load() has allocated. */
+void conf_text_free(struct conf_text *text);
+/*
+ * Checks a file that libconfig has accepted, and the files that it includes.
+ * Returns false after reporting an unterminated comment or string, a missing
+ * comma, or a number that has overflowed.
+ */
+bool conf_scan(struct conf_ctx *ctx, const struct conf_text *text);
+
 /* Formats a diagnostic and passes it to the sink, with the location of the
  * setting "at" (NULL: the whole file). A CONF_ERROR makes the load fail. */
 void conf_diag_report(struct conf_ctx *ctx, enum conf_severity severity,
@@ -124,6 +150,9 @@ bool conf_diag_is_exposed(const struct conf_ctx *ctx, mode_t mode);
 const char *conf_diag_path(const struct conf_ctx *ctx, const char *source,
     char buf[PATH_MAX]);
 
+/* Returns the definition of a group's setting, or NULL if there is none. */
+const struct conf_setting *conf_setting_find(const struct conf_table *table,
+    const char *name);
 /* Parses a group into the zeroed struct at base, and applies defaults. Reports
  * each unknown, missing or invalid setting as an error. */
 void conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
@@ -176,6 +205,9 @@ const struct hmac_alg *conf_tsig_algorithm(const struct conf_tsig *tsig);
 bool conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
     const char *path, const struct name *name, struct conf_key_file *out);
 
+/* Removes the white space from a secret in base64, as BIND and Kea do. */
+void conf_key_file_join(char *secret);
+
 /* Validates constraints between settings, and sorts the client keys. Reports
  * errors and warnings to the sink. */
 void conf_check(struct conf_ctx *ctx);
@@ -186,7 +218,5 @@ void conf_print_value(FILE *out, const struct conf_setting *def,
 
 /* Sorts the set and removes prefixes that others contain. */
 void prefix_set_sort(struct prefix_set *set);
-/* Returns whether the set contains exactly this lowercase name. */
-bool zone_set_contains(const struct zone_set *set, const struct name *name);
 
 #endif

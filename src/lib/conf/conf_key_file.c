@@ -4,18 +4,17 @@
 #include <sys/stat.h>
 
 #include <errno.h>
-#include <fcntl.h>
 
-#define BLANK " \t\r\n"
+#include "lib/base/base64.h"
+#include "lib/conf/conf_lexer.h"
+
 #define PUNCTUATION "{};" /* single-character tokens */
-
-/* A tokeniser for key clauses. Tokens point into the text of the file. */
-struct lexer {
-	char *at;
-	unsigned line;
-	const char *error; /* the first error, or NULL */
-	unsigned error_line;
-};
+#define BASE64_CHARS \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/="
+#define UNKNOWN_FORMAT \
+	"expected a key in the format of BIND or Knot, " \
+	"ALGORITHM:NAME:SECRET, " \
+	"or only a base64 secret, without a byte-order mark"
 
 enum token_kind {
 	TOKEN_WORD,
@@ -25,6 +24,7 @@ enum token_kind {
 	TOKEN_INVALID
 };
 
+/* A token of a key clause. It points into the text of the file. */
 struct token {
 	enum token_kind kind;
 	char *text; /* not NUL-terminated; excludes a string's quotes */
@@ -33,102 +33,62 @@ struct token {
 
 /* The search for one key among those of a file. */
 struct search {
-	struct lexer lex;
+	struct conf_lexer lex;
 	const struct name *wanted; /* NULL: the only key */
 	const char *other; /* the name of some other key, for the diagnostic */
 	struct conf_key_file *out;
 };
 
-/* Records an error unless there is one already. Always returns false. */
-static bool
-lexer_fail(struct lexer *lex, unsigned line, const char *message)
-{
-	if (lex->error == NULL) {
-		lex->error = message;
-		lex->error_line = line;
-	}
-	return false;
-}
-
-static void
-skip_until(struct lexer *lex, const char *end)
-{
-	while (*lex->at != '\0' && strncmp(lex->at, end, strlen(end)) != 0) {
-		if (*lex->at++ == '\n')
-			lex->line++;
-	}
-}
-
-/* Skips white space and comments. Returns false on an unterminated comment. */
-static bool
-skip_space(struct lexer *lex)
-{
-	unsigned start;
-
-	for (;;) {
-		while (*lex->at != '\0' && strchr(BLANK, *lex->at) != NULL)
-			if (*lex->at++ == '\n')
-				lex->line++;
-		if (*lex->at == '#' || strncmp(lex->at, "//", 2) == 0) {
-			skip_until(lex, "\n");
-		} else if (strncmp(lex->at, "/*", 2) == 0) {
-			start = lex->line;
-			lex->at += 2;
-			skip_until(lex, "*/");
-			if (*lex->at == '\0')
-				return lexer_fail(lex, start,
-				    "unterminated comment");
-			lex->at += 2;
-		} else {
-			return true;
-		}
-	}
-}
-
 /* Returns the next token, skipping comments. TOKEN_INVALID sets lex->error. */
 static struct token
-lexer_next(struct lexer *lex)
+lexer_next(struct conf_lexer *lex)
 {
 	struct token tok = {TOKEN_INVALID, NULL, 0};
-	char *end;
 
-	if (!skip_space(lex))
+	if (!conf_lexer_skip_space(lex))
 		return tok;
 	tok.text = lex->at;
 	tok.len = 1;
 	if (*lex->at == '\0') {
 		tok.kind = TOKEN_END;
 	} else if (*lex->at == '"') {
-		end = ++tok.text;
-		while (*end != '"' && *end != '\n' && *end != '\0')
-			end += end[0] == '\\' && end[1] == '"' ? 2 : 1;
-		if (*end != '"') {
-			lexer_fail(lex, lex->line, "unterminated string");
+		if (!conf_lexer_skip_string(lex))
 			return tok;
-		}
 		tok.kind = TOKEN_STRING;
-		tok.len = (size_t)(end - tok.text);
-		lex->at = end + 1;
+		tok.text++;
+		tok.len = (size_t)(lex->at - 1 - tok.text);
 	} else if (strchr(PUNCTUATION, *lex->at++) != NULL) {
 		tok.kind = TOKEN_PUNCT;
 	} else {
 		tok.kind = TOKEN_WORD;
-		while (strchr(BLANK PUNCTUATION "\"", *lex->at) == NULL)
+		while (strchr(CONF_BLANK PUNCTUATION "\"", *lex->at) == NULL)
 			lex->at++;
 		tok.len = (size_t)(lex->at - tok.text);
 	}
 	return tok;
 }
 
+void
+conf_key_file_join(char *secret)
+{
+	char *end = secret;
+
+	for (; *secret != '\0'; secret++) {
+		if (strchr(CONF_BLANK, *secret) == NULL)
+			*end++ = *secret;
+	}
+	*end = '\0';
+}
+
 /* Keeps a parsed key if it is the wanted one. Absent parts are NULL. */
 static bool
 add_key(struct search *search, const char *name, const char *algorithm,
-    const char *secret)
+    char *secret)
 {
 	struct name parsed;
 
 	if (secret == NULL)
-		return lexer_fail(&search->lex, search->lex.line,
+		return conf_lexer_fail(&search->lex, search->lex.line,
 		    "no secret in this key");
 	if (search->wanted != NULL && (!name_from_text(name, &parsed) ||
 					  !name_eq(&parsed, search->wanted))) {
@@ -136,9 +96,10 @@ add_key(struct search *search, const char *name, const char *algorithm,
 		return true;
 	}
 	if (search->out->secret != NULL)
-		return lexer_fail(&search->lex, search->lex.line,
+		return conf_lexer_fail(&search->lex, search->lex.line,
 		    search->wanted != NULL ? "duplicate key name"
 					   : "more than one key");
+	conf_key_file_join(secret);
 	search->out->name = name;
 	search->out->algorithm = algorithm;
 	search->out->secret = secret;
@@ -146,22 +107,22 @@ add_key(struct search *search, const char *name, const char *algorithm,
 }
 
 static bool
-expect_punct(struct lexer *lex, char punct, const char *message)
+expect_punct(struct conf_lexer *lex, char punct, const char *message)
 {
 	struct token tok = lexer_next(lex);
 
 	if (tok.kind == TOKEN_PUNCT && *tok.text == punct)
 		return true;
-	return lexer_fail(lex, lex->line, message);
+	return conf_lexer_fail(lex, lex->line, message);
 }
 
 static bool
-expect_value(struct lexer *lex, struct token *tok)
+expect_value(struct conf_lexer *lex, struct token *tok)
 {
 	*tok = lexer_next(lex);
 	if (tok->kind == TOKEN_WORD || tok->kind == TOKEN_STRING)
 		return true;
-	return lexer_fail(lex, lex->line, "a value is missing");
+	return conf_lexer_fail(lex, lex->line, "a value is missing");
 }
 
 static bool
@@ -171,7 +132,7 @@ is_word(const struct token *tok, const char *word)
 	       strncasecmp(tok->text, word, tok->len) == 0;
 }
 
-static const char *
+static char *
 terminate(struct token *tok)
 {
 	if (tok->text != NULL)
@@ -183,12 +144,16 @@ terminate(struct token *tok)
 static bool
 parse_clause(struct search *search)
 {
-	struct lexer *lex = &search->lex;
+	struct conf_lexer *lex = &search->lex;
+	unsigned start = lex->line;
 	struct token tok, name, *value;
 	struct token algorithm = {.text = NULL}, secret = {.text = NULL};
 
-	if (!expect_value(lex, &name) ||
-	    !expect_punct(lex, '{', "\"{\" is missing"))
+	if (!expect_value(lex, &name))
+		return false;
+	if (memchr(name.text, '\n', name.len) != NULL)
+		return conf_lexer_fail(lex, start, CONF_UNTERMINATED_STRING);
+	if (!expect_punct(lex, '{', "\"{\" is missing"))
 		return false;
 	for (;;) {
 		tok = lexer_next(lex);
@@ -199,10 +164,10 @@ parse_clause(struct search *search)
 		else if (is_word(&tok, "secret"))
 			value = &secret;
 		else
-			return lexer_fail(lex, lex->line,
+			return conf_lexer_fail(lex, lex->line,
 			    "\"algorithm\", \"secret\" or \"}\" expected");
 		if (value->text != NULL)
-			return lexer_fail(lex, lex->line,
+			return conf_lexer_fail(lex, lex->line,
 			    "duplicate statement in key clause");
 		if (!expect_value(lex, value) ||
 		    !expect_punct(lex, ';', "\";\" is missing"))
@@ -222,8 +187,8 @@ parse_bind(struct search *search)
 		if (tok.kind == TOKEN_PUNCT && *tok.text == ';')
 			continue;
 		if (!is_word(&tok, "key"))
-			return lexer_fail(&search->lex, search->lex.line,
-			    "key clause expected");
+			return conf_lexer_fail(&search->lex, search->lex.line,
+			    UNKNOWN_FORMAT);
 		if (!parse_clause(search))
 			return false;
 	}
@@ -241,6 +206,53 @@ trim(char *text, const char *set)
 	return text + strspn(text, set);
 }
 
+/* The items of the current key in a file of Knot. Absent ones are NULL. */
+struct knot_key {
+	char *name, *algorithm, *secret;
+};
+
+/* Stores the algorithm or the secret. Knot requires the "id" first. */
+static void
+set_knot_item(struct conf_lexer *lex, const struct knot_key *key, char **item,
+    char *value)
+{
+	if (key->name == NULL || *item != NULL)
+		conf_lexer_fail(lex, lex->line,
+		    "each key must begin with its \"id\"");
+	*item = value;
+}
+
+/* Handles a line "item: value", where value is NULL if it has no colon. */
+static void
+parse_knot_line(struct search *search, struct knot_key *key, const char *item,
+    char *value)
+{
+	struct conf_lexer *lex = &search->lex;
+	bool is_hmac = strncasecmp(item, "hmac", strlen("hmac")) == 0;
+
+	if (value == NULL) {
+		conf_lexer_fail(lex, lex->line,
+		    key->name != NULL ? "\":\" is missing" : UNKNOWN_FORMAT);
+	} else if (strcmp(item, "id") == 0) {
+		if (key->name != NULL)
+			add_key(search, key->name, key->algorithm, key->secret);
+		*key = (struct knot_key){.name = value};
+	} else if (strcmp(item, "algorithm") == 0) {
+		set_knot_item(lex, key, &key->algorithm, value);
+	} else if (strcmp(item, "secret") == 0) {
+		set_knot_item(lex, key, &key->secret, value);
+	} else if (is_hmac && strchr(value, ':') != NULL) {
+		const char *name = strsep(&value, ":");
+
+		add_key(search, name, item, value);
+	} else {
+		conf_lexer_fail(lex, lex->line,
+		    key->name != NULL
+			? "\"id\", \"algorithm\" or \"secret\" expected"
+			: UNKNOWN_FORMAT);
+	}
+}
+
 /*
  * Parses knot.conf key sections ("keymgr -t") and knsupdate's
  * ALGORITHM:NAME:SECRET lines. Avoids lexer_next(), which would treat a secret
@@ -249,53 +261,50 @@ trim(char *text, const char *set)
 static bool
 parse_knot(struct search *search)
 {
-	char *name = NULL, *algorithm = NULL, *secret = NULL, *item, *value;
-	struct lexer *lex = &search->lex;
+	struct conf_lexer *lex = &search->lex;
+	struct knot_key key = {.name = NULL};
+	char *item, *value;
 
 	for (lex->line = 0; lex->at != NULL && lex->error == NULL;) {
 		lex->line++;
 		value = strsep(&lex->at, "\n");
 		value[strcspn(value, "#")] = '\0';
-		item = trim(strsep(&value, ":"), BLANK "-");
+		item = trim(strsep(&value, ":"), CONF_BLANK "-");
 		if (*item == '\0' || strcmp(item, "key") == 0 ||
 		    strcmp(item, "comment") == 0)
 			continue;
-		if (value == NULL)
-			return lexer_fail(lex, lex->line, "\":\" is missing");
-		value = trim(value, BLANK "\"");
-		if (strcmp(item, "id") == 0) {
-			if (name != NULL)
-				add_key(search, name, algorithm, secret);
-			name = value;
-			algorithm = secret = NULL;
-		} else if (strcmp(item, "algorithm") == 0) {
-			algorithm = value;
-		} else if (strcmp(item, "secret") == 0) {
-			secret = value;
-		} else if (strchr(value, ':') != NULL) {
-			const char *id = strsep(&value, ":");
-
-			add_key(search, id, item, value);
-		} else {
-			lexer_fail(lex, lex->line,
-			    "\"id\", \"algorithm\" or \"secret\" expected");
-		}
+		parse_knot_line(search, &key, item,
+		    value != NULL ? trim(value, CONF_BLANK "\"") : NULL);
 	}
 	return lex->error == NULL &&
-	       (name == NULL || add_key(search, name, algorithm, secret));
+	       (key.name == NULL ||
+		   add_key(search, key.name, key.algorithm, key.secret));
 }
 
+/* Parses a file that has only a secret, like Kea's "secret-file". */
 static bool
-is_bare_secret(const char *text)
+parse_bare(struct search *search)
 {
-	return strpbrk(text, "{:") == NULL;
+	char *secret = trim(search->lex.at, CONF_BLANK);
+
+	if (strchr(secret, '\n') != NULL)
+		return conf_lexer_fail(&search->lex, 0,
+		    "the secret has several lines, and Kea would read only the "
+		    "first; write it on one line");
+	conf_key_file_join(secret);
+	search->out->secret = secret;
+	return true;
 }
 
 static bool
 parse_keys(struct search *search)
 {
-	return strchr(search->lex.at, '{') != NULL ? parse_bind(search)
-						   : parse_knot(search);
+	const char *text = search->lex.at;
+
+	if (text[strspn(text, BASE64_CHARS CONF_BLANK)] == '\0')
+		return parse_bare(search);
+	return strchr(text, '{') != NULL ? parse_bind(search)
+					 : parse_knot(search);
 }
 
 /* Reads a file as a string. If ctx is NULL, the file may be world-readable.
@@ -304,11 +313,9 @@ static const char *
 read_text(const struct conf_ctx *ctx, const char *path,
     char text[CONF_KEY_FILE_MAX + 1])
 {
-	int fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
+	int fd = conf_open(path);
 	const char *error = NULL;
 	struct stat st;
-	size_t len = 0;
-	ssize_t n = -1;
 
 	if (fd == -1 || fstat(fd, &st) == -1)
 		error = strerror(errno);
@@ -318,22 +325,15 @@ read_text(const struct conf_ctx *ctx, const char *path,
 		 (ctx != NULL && conf_diag_is_exposed(ctx, st.st_mode)))
 		error = "permissions are too open; run chmod 640";
 	else if (st.st_size > CONF_KEY_FILE_MAX)
-		error = "file too large";
-	while (error == NULL && n != 0) {
-		n = read(fd, text + len, CONF_KEY_FILE_MAX - len);
-		if (n > 0)
-			len += (size_t)n;
-		else if (n == -1 && errno != EINTR)
-			error = strerror(errno);
-	}
+		error =
+		    "larger than 8192 bytes; give the key a file of its own";
+	else
+		error = conf_text_read(fd, text, CONF_KEY_FILE_MAX);
 	if (fd != -1)
 		close(fd);
 	if (error != NULL)
 		return error;
-	text[len] = '\0';
-	if (strlen(text) != len)
-		return "file contains a NUL byte";
-	return text[strspn(text, BLANK)] == '\0' ? "empty" : NULL;
+	return text[strspn(text, CONF_BLANK)] == '\0' ? "empty" : NULL;
 }
 
 /* Returns whether a key file was not found beside the installed configuration.
@@ -367,10 +367,6 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 		    config_setting_get_string(at), error);
 		return false;
 	}
-	if (is_bare_secret(out->text)) {
-		out->secret = trim(out->text, BLANK);
-		return true;
-	}
 	if (!parse_keys(&search)) {
 		conf_diag_error_at_line(ctx, path, search.lex.error_line,
 		    search.lex.error);
@@ -384,6 +380,18 @@ conf_key_file_read(struct conf_ctx *ctx, const config_setting_t *at,
 	return out->secret != NULL;
 }
 
+static bool
+is_base64(const char *secret)
+{
+	uint8_t octets[CONF_KEY_FILE_MAX];
+	size_t len;
+	bool is_valid =
+	    base64_decode(secret, strlen(secret), octets, sizeof(octets), &len);
+
+	explicit_bzero(octets, sizeof(octets));
+	return is_valid;
+}
+
 const char *
 conf_key_file_read_single(const char *path, struct conf_key_file *out)
 {
@@ -394,9 +402,9 @@ conf_key_file_read_single(const char *path, struct conf_key_file *out)
 	out->name = out->algorithm = out->secret = NULL;
 	if (error != NULL)
 		return error;
-	if (is_bare_secret(out->text))
-		out->secret = trim(out->text, BLANK);
-	else if (!parse_keys(&search))
+	if (!parse_keys(&search))
 		return search.lex.error;
-	return out->secret == NULL ? "no key in this file" : NULL;
+	if (out->secret == NULL)
+		return UNKNOWN_FORMAT;
+	return is_base64(out->secret) ? NULL : "the secret is not base64";
 }

@@ -1,43 +1,14 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/conf/conf_internal.h"
 
-#include <sys/stat.h>
-
 #include <ctype.h>
 #include <errno.h>
-#include <fcntl.h>
 #include <libgen.h>
-#include <stdio.h>
 
-#define READ_BUFFER_SIZE 4096
-
-int
-conf_open(const char *file)
-{
-	return open(file, O_RDONLY | O_NONBLOCK | O_CLOEXEC | O_NOCTTY);
-}
-
-/* Takes ownership of fd, the result of conf_open(). */
-static FILE *
-open_stream(struct conf_ctx *ctx, int fd)
-{
-	struct stat st;
-	FILE *in = NULL;
-
-	if (fd == -1 || fstat(fd, &st) == -1) {
-		conf_diag_error(ctx, NULL, "%s", strerror(errno));
-	} else if (!S_ISREG(st.st_mode)) {
-		conf_diag_error(ctx, NULL, "not a regular file");
-	} else {
-		ctx->mode = st.st_mode;
-		in = fdopen(fd, "r");
-		if (in == NULL)
-			conf_diag_error(ctx, NULL, "%s", strerror(errno));
-	}
-	if (in == NULL && fd != -1)
-		close(fd);
-	return in;
-}
+/* Quotes no line of the file, because that may have a secret. */
+#define SYNTAX_ERROR \
+	"syntax error; look for a last comma, curly quotes, a byte-order " \
+	"mark, \"yes\" for true, or an unclosed quote or comment"
 
 /* Sets ctx->file_dir, ctx->dir, the include directory and conf->file. */
 static bool
@@ -82,32 +53,29 @@ erase_strings(config_setting_t *setting)
 		erase_strings(config_setting_get_elem(setting, (unsigned)i));
 }
 
-/* Closes in and frees tree, erasing their secrets. buf is the buffer of in. */
 static void
-close_parser(FILE *in, char buf[READ_BUFFER_SIZE], config_t *tree)
+free_tree(config_t *tree)
 {
-	fclose(in);
-	explicit_bzero(buf, READ_BUFFER_SIZE);
 	erase_strings(config_root_setting(tree));
 	config_destroy(tree);
 }
 
-/* Reads a line without its white space and "#" comment, truncating it to size.
- * Returns false at the end of the file. */
-static bool
-read_bare_line(FILE *in, char *line, size_t size)
+/* Copies a line without its white space and "#" comment, truncating it to size.
+ * Returns the start of the next line. */
+static const char *
+copy_bare_line(const char *text, char *line, size_t size)
 {
 	bool is_comment = false;
 	size_t len = 0;
-	int c;
 
-	while ((c = getc(in)) != EOF && c != '\n') {
-		is_comment |= c == '#';
-		if (!is_comment && !isspace(c) && len < size - 1)
-			line[len++] = (char)c;
+	for (; *text != '\0' && *text != '\n'; text++) {
+		is_comment |= *text == '#';
+		if (!is_comment && !isspace((unsigned char)*text) &&
+		    len < size - 1)
+			line[len++] = *text;
 	}
 	line[len] = '\0';
-	return c != EOF || len > 0;
+	return *text == '\n' ? text + 1 : text;
 }
 
 /*
@@ -116,14 +84,13 @@ read_bare_line(FILE *in, char *line, size_t size)
  * if syntax that only libconfig has comes first.
  */
 static unsigned
-find_toml_header(FILE *in)
+find_toml_header(const char *text)
 {
 	unsigned number, found = 0;
 	char line[256];
 
-	rewind(in);
-	for (number = 1; found == 0 && read_bare_line(in, line, sizeof(line));
-	     number++) {
+	for (number = 1; found == 0 && *text != '\0'; number++) {
+		text = copy_bare_line(text, line, sizeof(line));
 		if (strchr(line, ';') != NULL || strstr(line, "/*") != NULL)
 			break;
 		if (strcmp(line, "[incoming_tsig]") == 0 ||
@@ -135,10 +102,15 @@ find_toml_header(FILE *in)
 }
 
 static void
-report_parse_error(struct conf_ctx *ctx, FILE *in)
+report_parse_error(struct conf_ctx *ctx, const char *text)
 {
-	unsigned toml_line = find_toml_header(in);
-	char path[PATH_MAX];
+	const char *source = config_error_file(&ctx->tree);
+	const char *message = config_error_text(&ctx->tree);
+	unsigned line = (unsigned)config_error_line(&ctx->tree);
+	bool is_syntax_error = strcmp(message, "syntax error") == 0;
+	unsigned toml_line = find_toml_header(text);
+	char buf[PATH_MAX];
+	const char *path = conf_diag_path(ctx, source, buf);
 
 	if (toml_line != 0) {
 		conf_diag_error_at_line(ctx, ctx->file, toml_line,
@@ -146,34 +118,41 @@ report_parse_error(struct conf_ctx *ctx, FILE *in)
 		    "translation");
 		return;
 	}
-	conf_diag_error_at_line(ctx,
-	    conf_diag_path(ctx, config_error_file(&ctx->tree), path),
-	    (unsigned)config_error_line(&ctx->tree),
-	    config_error_text(&ctx->tree));
+	conf_diag_error_at_line(ctx, path, line,
+	    is_syntax_error ? SYNTAX_ERROR : message);
+	/* libconfig reads such a file itself, so we cannot add the newline. */
+	if (is_syntax_error && source != NULL)
+		conf_diag_error_at_line(ctx, path, 0,
+		    "also check that this included file ends with a newline");
+}
+
+static void
+parse(struct conf_ctx *ctx, const struct conf_text *text)
+{
+	if (config_read_string(&ctx->tree, text->text) != CONFIG_TRUE) {
+		report_parse_error(ctx, text->text);
+	} else if (conf_scan(ctx, text)) {
+		conf_setting_read(ctx, config_root_setting(&ctx->tree),
+		    &conf_table_top, ctx->conf);
+		conf_check(ctx);
+	}
 }
 
 static bool
 load(struct conf *conf, const char *file, int fd, const struct conf_sink *sink)
 {
 	struct conf_ctx ctx = {.conf = conf, .file = file, .sink = sink};
-	FILE *in = open_stream(&ctx, fd);
-	char buf[READ_BUFFER_SIZE];
+	struct conf_text text;
+	const char *error = conf_text_load(fd, &text);
 
-	if (in == NULL)
-		return false;
-	/* Supply the stdio buffer, so that secrets can be erased from it. */
-	setvbuf(in, buf, _IOFBF, sizeof(buf));
+	ctx.mode = text.mode;
 	config_init(&ctx.tree);
-	if (find_directory(&ctx)) {
-		if (config_read(&ctx.tree, in) == CONFIG_TRUE) {
-			conf_setting_read(&ctx, config_root_setting(&ctx.tree),
-			    &conf_table_top, conf);
-			conf_check(&ctx);
-		} else {
-			report_parse_error(&ctx, in);
-		}
-	}
-	close_parser(in, buf, &ctx.tree);
+	if (error != NULL)
+		conf_diag_error(&ctx, NULL, "%s", error);
+	else if (find_directory(&ctx))
+		parse(&ctx, &text);
+	free_tree(&ctx.tree);
+	conf_text_free(&text);
 	return !ctx.has_error;
 }
 
@@ -196,30 +175,20 @@ conf_load_copy(struct conf *conf, const char *file, int fd,
 static bool
 parse_user(const char *file, const char *dir, char *user, size_t size)
 {
-	int fd = conf_open(file);
-	char buf[READ_BUFFER_SIZE];
+	struct conf_text text;
 	const char *value;
-	struct stat st;
-	FILE *in = NULL;
 	bool is_parsed;
 	config_t tree;
 
-	if (fd == -1)
-		return false;
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode))
-		in = fdopen(fd, "r");
-	if (in == NULL) {
-		close(fd);
-		return false;
-	}
-	setvbuf(in, buf, _IOFBF, sizeof(buf));
 	config_init(&tree);
 	config_set_include_dir(&tree, dir);
-	is_parsed = config_read(&tree, in) == CONFIG_TRUE;
+	is_parsed = conf_text_load(conf_open(file), &text) == NULL &&
+		    config_read_string(&tree, text.text) == CONFIG_TRUE;
 	if (is_parsed &&
 	    config_lookup_string(&tree, "user", &value) == CONFIG_TRUE)
 		strlcpy(user, value, size);
-	close_parser(in, buf, &tree);
+	free_tree(&tree);
+	conf_text_free(&text);
 	return is_parsed;
 }
 

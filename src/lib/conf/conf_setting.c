@@ -186,8 +186,8 @@ set_default(struct conf_ctx *ctx, const struct conf_setting *def, void *field)
 	}
 }
 
-static const struct conf_setting *
-find_definition(const struct conf_table *table, const char *name)
+const struct conf_setting *
+conf_setting_find(const struct conf_table *table, const char *name)
 {
 	size_t i;
 
@@ -220,7 +220,7 @@ conf_setting_read(struct conf_ctx *ctx, const config_setting_t *group,
 		    config_setting_get_elem(group, i);
 
 		conf_diag_check_mode(ctx, value, false);
-		def = find_definition(table, config_setting_name(value));
+		def = conf_setting_find(table, config_setting_name(value));
 		if (def == NULL)
 			conf_diag_error(ctx, value,
 			    "unknown setting \"%s\" in %s",

@@ -2,11 +2,27 @@
 /* The definitions of all settings: type, range, default, parser, formatter. */
 #include "lib/conf/conf_internal.h"
 
+#include <ctype.h>
+
 #include "lib/dns/text.h"
+#include "lib/dns/typed_name.h"
 
 #define NAME_CHARS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789._-:[]%"
+
+/* A link-local address is ambiguous without its interface (RFC 4007 11). */
+static void
+check_scope(struct conf_ctx *ctx, const config_setting_t *value,
+    const struct addr *addr)
+{
+	if (addr->sa.sa_family == AF_INET6 && addr->in6.sin6_scope_id == 0 &&
+	    IN6_IS_ADDR_LINKLOCAL(&addr->in6.sin6_addr))
+		conf_diag_error(ctx, value,
+		    "the link-local address \"%s\" needs its interface, as in "
+		    "fe80::2%%eth0",
+		    config_setting_get_string(value));
+}
 
 static void
 read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
@@ -30,6 +46,7 @@ read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	else
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. %s", text, examples);
+	check_scope(ctx, value, field);
 }
 
 /* Sets host and addr; the field is the whole struct conf_target. */
@@ -51,6 +68,7 @@ read_target_address(struct conf_ctx *ctx, const config_setting_t *value,
 		return;
 	}
 	addr_unmap(&addr);
+	check_scope(ctx, value, &addr);
 	if (addr_port(&addr) == 0)
 		conf_diag_error(ctx, value, "invalid target port 0");
 	else if (target->host[0] == '\0' && addr_is_wildcard(&addr))
@@ -90,17 +108,21 @@ read_target_source(struct conf_ctx *ctx, const config_setting_t *value,
 		    text);
 	else
 		memcpy(field, &prefix.addr, sizeof(prefix.addr));
+	check_scope(ctx, value, field);
 }
 
 static const char *
 target_source_text(const void *field, char buf[CONF_TEXT_MAX])
 {
-	struct prefix prefix = {.addr = *(const struct addr *)field};
+	const struct addr *addr = field;
+	char host[ADDR_TEXT_MAX];
 
-	if (prefix.addr.sa.sa_family == AF_UNSPEC)
+	if (addr->sa.sa_family == AF_UNSPEC)
 		return "";
-	prefix_text(&prefix, buf);
-	buf[strcspn(buf, "/")] = '\0';
+	if (addr->sa.sa_family == AF_INET || addr->in6.sin6_scope_id == 0)
+		return addr_host_text(addr, buf);
+	snprintf(buf, CONF_TEXT_MAX, "%s%%%u", addr_host_text(addr, host),
+	    (unsigned)addr->in6.sin6_scope_id);
 	return buf;
 }
 
@@ -127,19 +149,41 @@ target_name_text(const void *field, char buf[CONF_TEXT_MAX])
 	return field;
 }
 
+/* Leaves the field empty after an error. */
+static void
+read_name(struct conf_ctx *ctx, const config_setting_t *value,
+    enum typed_name_kind kind, struct name *field)
+{
+	const char *text = config_setting_get_string(value);
+	enum typed_name_error error = typed_name_parse(text, kind, field);
+
+	if (error == TYPED_OK)
+		return;
+	field->len = 0;
+	conf_diag_error(ctx, value, "invalid domain name \"%.300s\": %s", text,
+	    typed_name_advice(error));
+}
+
 static void
 read_zone(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 {
-	const char *text = config_setting_get_string(value);
-
-	if (name_from_text(text, field))
-		name_lower(field);
-	else
-		conf_diag_error(ctx, value, "invalid domain name \"%s\"", text);
+	read_name(ctx, value, TYPED_ZONE, field);
 }
 
 static const char *
-domain_text(const void *field, char buf[CONF_TEXT_MAX])
+zone_text(const void *field, char buf[CONF_TEXT_MAX])
+{
+	return typed_name_text(field, TYPED_ZONE, buf);
+}
+
+static const char *
+pattern_text(const void *field, char buf[CONF_TEXT_MAX])
+{
+	return typed_name_text(field, TYPED_OWNER, buf);
+}
+
+static const char *
+key_name_text(const void *field, char buf[CONF_TEXT_MAX])
 {
 	return name_text(field, buf);
 }
@@ -151,7 +195,7 @@ read_pattern(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	size_t at = 0;
 	unsigned stars = 0;
 
-	read_zone(ctx, value, field);
+	read_name(ctx, value, TYPED_OWNER, pattern);
 	for (; at + 1 < pattern->len; at += (size_t)pattern->data[at] + 1)
 		stars += memcmp(pattern->data + at, "\1*", 2) == 0;
 	if (stars > 1)
@@ -226,6 +270,11 @@ read_path(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		conf_diag_error(ctx, value,
 		    "\"%s\" must be an absolute path, not \"%s\"",
 		    config_setting_name(value), text);
+	else if (*text != '\0' &&
+		 isspace((unsigned char)text[strlen(text) - 1]))
+		conf_diag_error(ctx, value,
+		    "\"%s\" ends with white space; remove it",
+		    config_setting_name(value));
 	else
 		*(char **)field = conf_setting_strdup(ctx, value, text);
 }
@@ -418,7 +467,7 @@ static const struct conf_setting top[] = {
 	ITEMS(conf, sync_zones.names, sync_zones.count),
 	.max = UINT_MAX,
 	.read = read_zone,
-	.text = domain_text},
+	.text = zone_text},
     {.name = "sync_edits_from",
 	.type = CONF_STRINGS,
 	ITEMS(conf, sync_edits_from, nsync_edits_from),
@@ -487,7 +536,7 @@ static const struct conf_setting top[] = {
 		.name = "zones", .type = CONF_STRINGS, \
 		ITEMS(group, zones.names, zones.count), .min = 1, \
 		.max = UINT_MAX, .def_text = "\".\"", .read = read_zone, \
-		.text = domain_text \
+		.text = zone_text \
 	}
 
 /* The settings of a key; at is the offset of its struct conf_tsig. */
@@ -497,7 +546,7 @@ static const struct conf_setting top[] = {
 	    .is_required = true, \
 	    .is_checked_only = true, \
 	    .offset = (at) + offsetof(struct conf_tsig, name), \
-	    .text = domain_text}, \
+	    .text = key_name_text}, \
 	    {.name = "algorithm", \
 		.type = CONF_STRING, \
 		.is_checked_only = true, \
@@ -524,7 +573,7 @@ static const struct conf_setting client[] = {
 	.max = UINT_MAX,
 	.def_text = "\"*.\"",
 	.read = read_pattern,
-	.text = domain_text},
+	.text = pattern_text},
     {.name = "types",
 	.type = CONF_STRINGS,
 	ITEMS(conf_client, types.types, types.count),
@@ -608,3 +657,20 @@ const struct conf_table conf_table_target = {
     "this target", SETTINGS(target), finish_target};
 const struct conf_table conf_table_tsig = {
     "this tsig group", SETTINGS(tsig), conf_tsig_read};
+
+bool
+conf_table_is_list(const char *name)
+{
+	const struct conf_table *const tables[] = {
+	    &conf_table_top, &conf_table_client, &conf_table_target};
+	size_t i;
+
+	for (i = 0; i < sizeof(tables) / sizeof(tables[0]); i++) {
+		const struct conf_setting *def =
+		    conf_setting_find(tables[i], name);
+
+		if (def != NULL && def->type == CONF_STRINGS)
+			return true;
+	}
+	return false;
+}

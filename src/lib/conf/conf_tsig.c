@@ -129,6 +129,56 @@ out:
 	explicit_bzero(&file, sizeof(file));
 }
 
+static void
+read_inline_secret(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *text, struct conf_tsig *out)
+{
+	char *base64 = conf_setting_strdup(ctx, at, text);
+
+	if (base64 == NULL)
+		return;
+	conf_key_file_join(base64);
+	read_secret(ctx, at, "\"key\"", base64, out);
+	if (strcmp(base64, CONF_PLACEHOLDER) != 0)
+		conf_diag_check_mode(ctx, at, true);
+	explicit_bzero(base64, strlen(text));
+}
+
+/* Returns whether a name has a character that is hard to see, as after pasting.
+ * Punctuation is valid, because the other side may have chosen the name. */
+static bool
+has_hidden_character(const char *name)
+{
+	const char *at;
+
+	for (at = name; *at != '\0'; at++) {
+		bool is_at_edge = at == name || at[1] == '\0';
+
+		if (*at < ' ' || *at > '~' || (*at == ' ' && is_at_edge))
+			return true;
+	}
+	return false;
+}
+
+/* Leaves the name empty after an error. */
+static void
+read_key_name(struct conf_ctx *ctx, const config_setting_t *at,
+    const char *text, struct name *out)
+{
+	const char *advice = NULL;
+
+	if (has_hidden_character(text))
+		advice = "use only ASCII, without white space around it";
+	else if (!name_from_text(text, out) || name_is_root(out))
+		advice = "expected a domain name";
+	if (advice != NULL) {
+		conf_diag_error(ctx, at, "invalid key name \"%s\": %s", text,
+		    advice);
+		out->len = 0;
+	}
+	name_lower(out);
+}
+
 void
 conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 {
@@ -142,13 +192,9 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 	const struct hmac_alg *alg;
 	struct conf_tsig *out = tsig;
 
-	if (name != NULL &&
-	    (!name_from_text(name, &out->name) || name_is_root(&out->name))) {
-		conf_diag_error(ctx, config_setting_get_member(group, "name"),
-		    "invalid key name \"%s\": expected a domain name", name);
-		out->name.len = 0;
-	}
-	name_lower(&out->name);
+	if (name != NULL)
+		read_key_name(ctx, config_setting_get_member(group, "name"),
+		    name, &out->name);
 	alg = find_algorithm(ctx, config_setting_get_member(group, "algorithm"),
 	    algorithm != NULL ? algorithm : DEFAULT_ALGORITHM);
 	if (alg != NULL)
@@ -162,11 +208,8 @@ conf_tsig_read(struct conf_ctx *ctx, const config_setting_t *group, void *tsig)
 		    "\"key\" and \"key_file\" are mutually exclusive");
 	else if (file != NULL && path != NULL)
 		read_key_file(ctx, file, path, out);
-	else if (key != NULL && secret != NULL) {
-		read_secret(ctx, key, "\"key\"", secret, out);
-		if (strcmp(secret, CONF_PLACEHOLDER) != 0)
-			conf_diag_check_mode(ctx, key, true);
-	}
+	else if (key != NULL && secret != NULL)
+		read_inline_secret(ctx, key, secret, out);
 
 	if (out->alg == NULL || !out->alg->is_weak)
 		return;

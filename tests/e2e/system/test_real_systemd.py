@@ -53,9 +53,12 @@ def test_start_reload_upgrade_and_stop(host, targets):
     assert host.show("Result") == "success"
 
 
-def test_upgrade_with_a_typo_says_whether_the_daemon_runs(host, targets):
+@pytest.mark.parametrize("typo", [{"nonsense": 1},
+                                  {"sync_zones": "a.org, b.org"}], ids=str)
+def test_upgrade_with_a_typo_says_whether_the_daemon_runs(host, targets, typo):
+    """1.2.0 has accepted the second."""
     def upgrade():
-        host.configure(one, nonsense=1)
+        host.configure(one, **typo)
         output = host.run(
             "sh", "/run/debian/ddns-mux.postinst", "configure", "0.0")
         host.configure(one, **listen("127.0.0.1"))

@@ -582,6 +582,49 @@ reads_secret_from_key_clause(void **state)
 	conf_free(conf);
 }
 
+/* BIND and Kea ignore white space in base64. */
+static void
+ignores_white_space_in_secrets(void **state)
+{
+#define HALVES(space) "MDEyMzQ1Njc4OWFiY2RlZj" space "AxMjM0NTY3ODlhYmNkZWY="
+	static const struct {
+		const char *setting, *file;
+	} rows[] = {
+	    {"key = \" " HALVES(" ") "\n\"", ""},
+	    {IN_FILE, "key kea { secret \"" HALVES(" ") "\"; };"},
+	    {IN_FILE, "key kea { secret \"" HALVES("\r\n\t") "\"; };"},
+	    {IN_FILE, "key:\n - id: kea\n   secret: " HALVES(" ")},
+	    {IN_FILE, "hmac-sha256:kea:" HALVES(" ")},
+	    {IN_FILE, "\n" HALVES(" ") "\r\n\n"},
+	};
+	char text[1000];
+	struct conf *conf;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		snprintf(text, sizeof(text), LISTEN CLIENT("%s") TARGET(INLINE),
+		    rows[i].setting);
+		write_file("c", 0600, text);
+		write_file("k.key", 0600, rows[i].file);
+		conf = load_expecting("c", "");
+		assert_non_null(conf);
+		assert_int_equal(conf->clients[0].tsig.secret_len, 32);
+		assert_memory_equal(conf->clients[0].tsig.secret,
+		    "0123456789abcdef0123456789abcdef", 32);
+		conf_free(conf);
+	}
+}
+
+static void
+refuses_huge_file(void **state)
+{
+	(void)state;
+	write_file("c", 0600, "");
+	assert_int_equal(truncate(in_dir("c"), ((off_t)64 << 20) + 1), 0);
+	assert_null(load_expecting("c", "c: file too large (limit 64 MB)\n"));
+}
+
 /* The example has three secrets, each of which must be rejected. */
 static void
 example_is_valid_except_for_secrets(void **state)
@@ -888,6 +931,8 @@ main(void)
 	    IN_DIR(world_readable_key_file_needs_setting),
 	    IN_DIR(key_file_must_be_regular),
 	    IN_DIR(conf_file_must_be_regular),
+	    IN_DIR(refuses_huge_file),
+	    IN_DIR(ignores_white_space_in_secrets),
 	    IN_DIR(resolves_relative_paths),
 	    IN_DIR(reports_path_of_included_file),
 	    IN_DIR(example_is_valid_except_for_secrets),

@@ -1,0 +1,96 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/conf/conf_lexer.h"
+
+#include <string.h>
+
+bool
+conf_lexer_fail(struct conf_lexer *lex, unsigned line, const char *message)
+{
+	if (lex->error == NULL) {
+		lex->error = message;
+		lex->error_line = line;
+	}
+	return false;
+}
+
+static bool
+is_at(const struct conf_lexer *lex, const char *text)
+{
+	return strncmp(lex->at, text, strlen(text)) == 0;
+}
+
+/* The lexer is not at the end. */
+static void
+advance(struct conf_lexer *lex)
+{
+	if (*lex->at++ == '\n')
+		lex->line++;
+}
+
+/* Only a newline ends the comment, so carriage returns alone would make it hide
+ * the following lines. */
+static bool
+skip_line_comment(struct conf_lexer *lex)
+{
+	lex->at += strcspn(lex->at, "\r\n");
+	lex->at += strspn(lex->at, " \t\r");
+	return *lex->at == '\n' || *lex->at == '\0' ||
+	       conf_lexer_fail(lex, lex->line,
+		   "a carriage return does not end this comment; save the file "
+		   "with Unix line ends");
+}
+
+/* A comment that lacks its end would extend to the end of the next one. Such a
+ * comment has a setting, followed by the start of a comment. */
+static bool
+skip_block_comment(struct conf_lexer *lex)
+{
+	unsigned start = lex->line;
+	bool has_setting = false;
+
+	for (lex->at += strlen("/*"); !is_at(lex, "*/"); advance(lex)) {
+		bool is_at_next = is_at(lex, "/*") && !is_at(lex, "/*/") &&
+				  strchr(CONF_BLANK ";,", lex->at[-1]) != NULL;
+
+		if (*lex->at == '\0' || (has_setting && is_at_next))
+			return conf_lexer_fail(lex, start,
+			    "unterminated comment; end it with \"*/\"");
+		has_setting |= *lex->at == '=' || *lex->at == ';';
+	}
+	lex->at += strlen("*/");
+	return true;
+}
+
+bool
+conf_lexer_skip_space(struct conf_lexer *lex)
+{
+	bool ok = true;
+
+	while (ok && *lex->at != '\0') {
+		if (strchr(CONF_BLANK, *lex->at) != NULL)
+			advance(lex);
+		else if (*lex->at == '#' || is_at(lex, "//"))
+			ok = skip_line_comment(lex);
+		else if (is_at(lex, "/*"))
+			ok = skip_block_comment(lex);
+		else
+			break;
+	}
+	return ok;
+}
+
+bool
+conf_lexer_skip_string(struct conf_lexer *lex)
+{
+	unsigned start = lex->line;
+
+	for (lex->at++; *lex->at != '"'; advance(lex)) {
+		if (*lex->at == '\0')
+			return conf_lexer_fail(lex, start,
+			    CONF_UNTERMINATED_STRING);
+		if (*lex->at == '\\' && lex->at[1] != '\0')
+			lex->at++;
+	}
+	lex->at++;
+	return true;
+}

@@ -1,0 +1,155 @@
+/* SPDX-License-Identifier: ISC */
+#include "lib/dns/typed_name.h"
+
+#include <string.h>
+
+#include "lib/base/shell.h"
+
+#define BLANK " \t\r\n"
+#define DIGITS "0123456789"
+#define PLAIN_CHARS \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_/" DIGITS
+#define ASCII_MAX 0x7f
+
+static bool
+is_among(int c, const char *set)
+{
+	return c != '\0' && strchr(set, c) != NULL;
+}
+
+static bool
+has_only(const char *text, const char *set)
+{
+	return text[strspn(text, set)] == '\0';
+}
+
+/* Checks the character at "at", which is neither escaped nor plain. */
+static enum typed_name_error
+check_special(const char *at, bool starts_label, enum typed_name_kind kind)
+{
+	bool is_label = starts_label && (at[1] == '.' || at[1] == '\0');
+
+	if (*at == '*' && kind == TYPED_ZONE)
+		return TYPED_WILDCARD_ZONE;
+	if (*at == '*')
+		return is_label ? TYPED_OK : TYPED_PARTIAL_WILDCARD;
+	if (is_among(*at, BLANK ",;"))
+		return has_only(at, BLANK) ? TYPED_SPACE : TYPED_LIST;
+	return (unsigned char)*at > ASCII_MAX ? TYPED_NOT_ASCII
+					      : TYPED_CHARACTER;
+}
+
+static enum typed_name_error
+check_characters(const char *text, enum typed_name_kind kind)
+{
+	enum typed_name_error error = TYPED_OK;
+	bool starts_label = true;
+	const char *at;
+
+	if (is_among(*text, BLANK))
+		return TYPED_SPACE;
+	for (at = text; error == TYPED_OK && *at != '\0'; at++) {
+		bool is_dot = *at == '.';
+
+		if (*at == '\\' && at[1] != '\0')
+			at++;
+		else if (!is_among(*at, PLAIN_CHARS "."))
+			error = check_special(at, starts_label, kind);
+		starts_label = is_dot;
+	}
+	return error;
+}
+
+/* Checks the last label. No top-level domain is a number (RFC 1123 2.1), or has
+ * a slash, as in 192.0.2.0/24 or example.org/. */
+static enum typed_name_error
+check_last_label(struct name name)
+{
+	const char *label = (const char *)name.data + 1;
+
+	if (name_is_root(&name))
+		return TYPED_OK;
+	while (name.len > name.data[0] + sizeof("\1"))
+		name_remove_label(&name);
+	/* The root label ends the string. */
+	if (has_only(label, DIGITS "/"))
+		return TYPED_NETWORK;
+	return strchr(label, '/') != NULL ? TYPED_MALFORMED : TYPED_OK;
+}
+
+enum typed_name_error
+typed_name_parse(const char *text, enum typed_name_kind kind, struct name *out)
+{
+	enum typed_name_error error = check_characters(text, kind);
+
+	if (strchr(text, ':') != NULL &&
+	    has_only(text, DIGITS "abcdefABCDEF:./"))
+		return TYPED_NETWORK;
+	if (error != TYPED_OK)
+		return error;
+	if (!name_from_text(text, out))
+		return TYPED_MALFORMED;
+	name_lower(out);
+	return check_last_label(*out);
+}
+
+const char *
+typed_name_advice(enum typed_name_error error)
+{
+	static const char *const texts[] = {
+	    [TYPED_OK] = "",
+	    [TYPED_LIST] = "give each name by itself, as in [ \"a.org\", "
+			   "\"b.org\" ]",
+	    [TYPED_SPACE] = "remove the white space around it",
+	    [TYPED_NOT_ASCII] = "use only ASCII; write an international name "
+				"in its form with \"xn--\"",
+	    [TYPED_NETWORK] = "this is a network; give its reverse zone, e.g. "
+			      "2.0.192.in-addr.arpa for 192.0.2.0/24",
+	    [TYPED_WILDCARD_ZONE] = "give the name of a zone without \"*\"",
+	    [TYPED_PARTIAL_WILDCARD] = "\"*\" must be a whole label, as in "
+				       "\"*.example.org\"",
+	    [TYPED_CHARACTER] = "expected e.g. example.org; an unusual "
+				"character needs an escape, such as \\043",
+	    [TYPED_MALFORMED] = "expected e.g. example.org, with 1 to 63 "
+				"characters in a label, and at most 253 in all",
+	};
+
+	return texts[error];
+}
+
+const char *
+typed_name_text(const struct name *name, enum typed_name_kind kind,
+    char buf[NAME_TEXT_MAX])
+{
+	const uint8_t *label;
+	size_t len = 0, i;
+
+	for (label = name->data; *label != 0; label += *label + 1) {
+		bool is_wildcard =
+		    kind == TYPED_OWNER && label[0] == 1 && label[1] == '*';
+
+		for (i = 1; i <= *label; i++) {
+			bool is_option = len == 0 && label[i] == '-';
+
+			if (is_wildcard ||
+			    (is_among(label[i], PLAIN_CHARS) && !is_option))
+				buf[len++] = (char)label[i];
+			else
+				len += name_escape_octet(label[i], buf + len);
+		}
+		buf[len++] = '.';
+	}
+	if (name_is_root(name))
+		buf[len++] = '.';
+	buf[len] = '\0';
+	return buf;
+}
+
+const char *
+typed_name_word(const struct name *name, char buf[TYPED_NAME_WORD_MAX])
+{
+	char text[NAME_TEXT_MAX];
+
+	return shell_quote(typed_name_text(name, TYPED_ZONE, text), buf,
+	    TYPED_NAME_WORD_MAX);
+}

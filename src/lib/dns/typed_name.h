@@ -1,0 +1,53 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Domain names as an operator types them, in a setting or an argument. Any
+ * octet is valid in DNS (RFC 2181 11), so a list or a stray space would pass as
+ * a name that matches nothing. Here, unusual characters need an escape.
+ * Threads: any.
+ */
+#ifndef LIB_DNS_TYPED_NAME_H
+#define LIB_DNS_TYPED_NAME_H
+
+#include "lib/dns/name.h"
+
+/* What a name is used for. */
+enum typed_name_kind {
+	TYPED_ZONE,
+	TYPED_OWNER /* may also have the label "*" */
+};
+
+/* The result of typed_name_parse(). */
+enum typed_name_error {
+	TYPED_OK,
+	TYPED_LIST,
+	TYPED_SPACE,
+	TYPED_NOT_ASCII,
+	TYPED_NETWORK,
+	TYPED_WILDCARD_ZONE,
+	TYPED_PARTIAL_WILDCARD,
+	TYPED_CHARACTER,
+	TYPED_MALFORMED
+};
+
+/*
+ * Parses presentation format (RFC 1035 5.1) into a lowercase name. Only ASCII
+ * letters, digits, "-", "_" and "/" (RFC 2317 4) need no escape. An address or
+ * a network is an error. *out is undefined after an error.
+ */
+enum typed_name_error typed_name_parse(const char *text,
+    enum typed_name_kind kind, struct name *out);
+/* Returns a static text that says what to write instead. */
+const char *typed_name_advice(enum typed_name_error error);
+
+/* Formats a name with the final dot, and with \DDD for a leading hyphen and for
+ * each octet that typed_name_parse() requires to be escaped. Returns buf. */
+const char *typed_name_text(const struct name *name, enum typed_name_kind kind,
+    char buf[NAME_TEXT_MAX]);
+
+#define TYPED_NAME_WORD_MAX (NAME_TEXT_MAX + sizeof("''"))
+
+/* Formats a name as one word of a shell command. Returns buf. */
+const char *typed_name_word(const struct name *name,
+    char buf[TYPED_NAME_WORD_MAX]);
+
+#endif
