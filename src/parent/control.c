@@ -381,7 +381,8 @@ control_open(struct control *control, const struct conf *conf)
 		return true;
 	if (strlcpy(sun.sun_path, path, sizeof(sun.sun_path)) >=
 	    sizeof(sun.sun_path)) {
-		log_error("control_socket: %s: path too long", path);
+		log_error("control_socket: %s: path too long (limit %zu bytes)",
+		    path, sizeof(sun.sun_path) - 1);
 		return false;
 	}
 	if (!resolve_identity(conf, &id))

@@ -9,42 +9,9 @@
 
 static const struct name root = {.len = 1};
 
-/* Returns the sets of zones in the configuration one by one, and then NULL. */
-static const struct zone_set *
-configured_set(const struct conf *conf, size_t index)
-{
-	if (index < conf->nclients)
-		return &conf->clients[index].zones;
-	index -= conf->nclients;
-	if (index < conf->ntargets)
-		return &conf->targets[index].zones;
-	return index == conf->ntargets ? &conf->sync_zones : NULL;
-}
-
-/* Fills names with all configured names and the root, in sorted order. Returns
- * false if out of memory. */
-static bool
-collect_names(const struct conf *conf, struct zone_set *names)
-{
-	const struct zone_set *set;
-	size_t i, k, total = 1;
-
-	for (i = 0; (set = configured_set(conf, i)) != NULL; i++)
-		total += set->count;
-	names->names = calloc(total, sizeof(*names->names));
-	if (names->names == NULL)
-		return false;
-	names->names[names->count++] = root;
-	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
-		for (k = 0; k < set->count; k++)
-			names->names[names->count++] = set->names[k];
-	}
-	zone_set_sort(names);
-	return true;
-}
-
 static struct zone_health *
-append(struct zone_health_table *table, struct name name, target_set targets)
+append(struct zone_health_table *table, struct name name, target_set targets,
+    target_set doubted)
 {
 	struct zone_health *zone = &table->zones[table->count];
 
@@ -52,6 +19,7 @@ append(struct zone_health_table *table, struct name name, target_set targets)
 	*zone = (struct zone_health){.name = name,
 	    .is_synced = conf_is_synced(table->conf, &name),
 	    .targets = targets,
+	    .doubted = doubted,
 	    .steps = &table->steps[table->count * table->conf->ntargets]};
 	if (zone->is_synced)
 		zone->present = targets;
@@ -59,27 +27,78 @@ append(struct zone_health_table *table, struct name name, target_set targets)
 	return zone;
 }
 
+/* Notes that a name of the set, or else its closest ancestor there, is not a
+ * doubted entry. */
 static void
-append_configured(struct zone_health_table *table, const struct zone_set *names,
-    size_t worker)
+vouch_for(const struct zone_set *names, const struct name *name,
+    target_set *doubted)
 {
-	const struct conf *conf = table->conf;
-	target_set named = TARGETS_EMPTY;
-	size_t i;
+	const struct name *found = zone_set_find(names, name);
+
+	if (found != NULL)
+		doubted[found - names->names] = TARGETS_EMPTY;
+}
+
+/* Sets the doubted targets of each configured name. */
+static void
+find_doubted(const struct conf *conf, const struct zone_set *names,
+    target_set *doubted)
+{
+	size_t i, k;
 
 	for (i = 0; i < names->count; i++) {
-		if (!name_is_root(&names->names[i]))
-			named |= conf_zone_targets(conf, &names->names[i]);
+		for (k = 0; k < conf->ntargets; k++) {
+			if (zone_set_contains(&conf->targets[k].zones,
+				&names->names[i]))
+				targets_add(&doubted[i], k);
+		}
 	}
 	for (i = 0; i < names->count; i++) {
-		const struct name *name = &names->names[i];
-		target_set targets = conf_zone_targets(conf, name);
+		struct name parent = names->names[i];
 
-		if (name_is_root(name) && !conf_is_synced(conf, name))
-			targets = targets_without(targets, named);
-		if (!targets_is_empty(targets) &&
-		    route_shard(name, conf->workers) == worker)
-			(void)append(table, *name, targets);
+		name_remove_label(&parent);
+		vouch_for(names, &parent, doubted);
+	}
+	for (i = 0; i < conf->sync_zones.count; i++)
+		vouch_for(names, &conf->sync_zones.names[i], doubted);
+	for (k = 0; k < conf->nclients; k++) {
+		for (i = 0; i < conf->clients[k].zones.count; i++)
+			vouch_for(names, &conf->clients[k].zones.names[i],
+			    doubted);
+	}
+}
+
+static void
+append_root(struct zone_health_table *table, const struct zone_set *names)
+{
+	target_set targets = conf_zone_targets(table->conf, &root);
+	size_t i;
+
+	for (i = 0; i < names->count && !conf_is_synced(table->conf, &root);
+	     i++)
+		targets = targets_without(targets,
+		    conf_zone_targets(table->conf, &names->names[i]));
+	if (!targets_is_empty(targets))
+		(void)append(table, root, targets, TARGETS_EMPTY);
+}
+
+static void
+append_configured(struct zone_health_table *table, const struct zone_set *names,
+    const target_set *doubted, size_t worker)
+{
+	const struct conf *conf = table->conf;
+	size_t i;
+
+	if (route_shard(&root, conf->workers) == worker)
+		append_root(table, names);
+	for (i = 0; i < names->count; i++) {
+		const struct name *name = &names->names[i];
+
+		if (route_shard(name, conf->workers) == worker)
+			(void)append(table, *name,
+			    conf_zone_targets(conf, name), doubted[i]);
+		else
+			table->doubted_elsewhere |= doubted[i];
 	}
 	table->nconfigured = table->count;
 }
@@ -88,19 +107,24 @@ bool
 zone_health_init(struct zone_health_table *table, const struct conf *conf,
     size_t worker)
 {
-	struct zone_set names = {.count = 0};
+	struct zone_set names;
+	target_set *doubted;
 	size_t capacity;
 	bool ok;
 
 	*table = (struct zone_health_table){.conf = conf};
-	if (!collect_names(conf, &names))
+	if (!conf_list_zones(conf, &names))
 		return false;
-	capacity = names.count + ZONE_HEALTH_LEARNED_MAX;
+	capacity = 1 + names.count + ZONE_HEALTH_LEARNED_MAX; /* 1: the root */
 	table->zones = calloc(capacity, sizeof(*table->zones));
 	table->steps = calloc(capacity, conf->ntargets * sizeof(*table->steps));
-	ok = table->zones != NULL && table->steps != NULL;
-	if (ok)
-		append_configured(table, &names, worker);
+	doubted = calloc(capacity, sizeof(*doubted));
+	ok = table->zones != NULL && table->steps != NULL && doubted != NULL;
+	if (ok) {
+		find_doubted(conf, &names, doubted);
+		append_configured(table, &names, doubted, worker);
+	}
+	free(doubted);
 	free(names.names);
 	return ok;
 }
@@ -120,7 +144,7 @@ zone_health_reset(struct zone_health_table *table)
 	table->count = 0;
 	for (i = 0; i < table->nconfigured; i++)
 		(void)append(table, table->zones[i].name,
-		    table->zones[i].targets);
+		    table->zones[i].targets, table->zones[i].doubted);
 }
 
 static int
@@ -156,7 +180,8 @@ zone_health_add(struct zone_health_table *table, const struct name *name)
 	if (zone != NULL ||
 	    table->count - table->nconfigured == ZONE_HEALTH_LEARNED_MAX)
 		return zone;
-	return append(table, *name, conf_zone_targets(table->conf, name));
+	return append(table, *name, conf_zone_targets(table->conf, name),
+	    TARGETS_EMPTY);
 }
 
 /* Adds a target to a set, or removes it. Returns whether that is a change. */
@@ -178,20 +203,23 @@ zone_health_store(struct zone_health *zone, const struct probe_result *probe)
 	const struct probe_step *query = &probe->steps[PROBE_QUERY];
 	const struct probe_step *update = &probe->steps[PROBE_UPDATE];
 	bool is_ok = probe_is_ok(probe);
-	bool is_present = is_ok || query->has_records;
+	bool is_present = is_ok || query->shows_zone;
 	/* Knot 3.4 responds alike to an update with an unknown key, and to one
 	 * of an unknown zone. Only the query tells them apart. */
 	bool rejects_key = !is_ok && probe_is_tsig_error(query);
 	bool is_absent = !is_present && !rejects_key &&
 			 (!update->is_done || update->rcode == RCODE_NOTAUTH);
 	size_t t = probe->target;
-	bool has_changed = assign(&zone->absent, t, is_absent);
+	bool has_changed;
 
+	memcpy(zone->steps[t], probe->steps, sizeof(probe->steps));
+	if (!targets_contain(zone->targets, t))
+		return assign(&zone->bypassed, t, is_ok);
+	has_changed = assign(&zone->absent, t, is_absent);
 	has_changed |= assign(&zone->refusing, t, !is_ok && !is_absent);
 	has_changed |= assign(&zone->rejecting_key, t, rejects_key);
 	if (is_present || is_absent)
 		has_changed |= assign(&zone->present, t, is_present);
-	memcpy(zone->steps[t], probe->steps, sizeof(probe->steps));
 
 	/* These follow from the code above, whatever the probe contains. */
 	assert(!targets_overlap(zone->absent, zone->present));
@@ -225,4 +253,47 @@ zone_health_failing(const struct zone_health *zone)
 	if (zone_health_is_domain(zone))
 		return zone->refusing;
 	return zone->refusing | zone->absent;
+}
+
+target_set
+zone_health_doubted(const struct zone_health_table *table)
+{
+	target_set doubted = table->doubted_elsewhere;
+	size_t i;
+
+	for (i = 0; i < table->nconfigured; i++)
+		doubted |= targets_without(table->zones[i].doubted,
+		    table->zones[i].present);
+	return doubted;
+}
+
+void
+zone_health_add_evidence(struct zone_health_evidence *evidence,
+    const struct zone_health_table *table, size_t target)
+{
+	const struct zone_health *zone;
+
+	for (zone = table->zones; zone < table->zones + table->count; zone++) {
+		if (!zone_health_is_domain(zone)) {
+			evidence->is_left_out |=
+			    !targets_contain(zone->targets, target);
+			evidence->is_bypassed |=
+			    targets_contain(zone->bypassed, target);
+		} else if (targets_contain(zone->doubted & zone->absent,
+			       target)) {
+			evidence->doubted = zone;
+			if (!conf_is_updatable(table->conf, &zone->name))
+				evidence->unusable = zone;
+		}
+	}
+}
+
+/* A parent domain whose zones have had no update yet is doubted too. So an
+ * entry counts only if no update can match it, or if a zone suffers. */
+const struct zone_health *
+zone_health_find_misspelt(const struct zone_health_evidence *evidence)
+{
+	if (evidence->is_left_out && evidence->unusable != NULL)
+		return evidence->unusable;
+	return evidence->is_bypassed ? evidence->doubted : NULL;
 }

@@ -278,15 +278,21 @@ generation_start(struct generation *generation,
 	return true;
 }
 
+size_t
+generation_count_workers(const struct generation *generation)
+{
+	size_t count = 0, i;
+
+	for (i = 0; i < generation->conf->workers; i++)
+		count += child_is_serving(&generation->children[i]);
+	return count;
+}
+
 bool
 generation_is_ready(const struct generation *generation)
 {
-	size_t i = 0;
-
-	while (i < generation->conf->workers &&
-	       generation->children[i].is_ready)
-		i++;
-	return i == generation->conf->workers &&
+	return generation_count_workers(generation) ==
+		   generation->conf->workers &&
 	       resolver_is_ready(&generation->resolver);
 }
 
@@ -409,7 +415,7 @@ generation_find_reporter(const struct generation *generation, size_t target)
 	for (child = generation->children;
 	     child < generation->children + generation->conf->workers;
 	     child++) {
-		if (child->pid == 0 || !child->is_ready)
+		if (!child_is_serving(child))
 			continue;
 		if (found == NULL || takes_precedence(&child->health[target],
 					 &found->health[target]))

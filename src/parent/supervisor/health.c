@@ -11,6 +11,9 @@
 #include "lib/dns/text.h"
 
 #define READ_INTERVAL_US 1000000
+#define MISSPELT_TEXT \
+	"zone not served; correct this entry in the target's \"zones\", or " \
+	"also list a zone below it"
 
 /* Carries health over a reload by name, because target indexes may change. */
 static void
@@ -88,7 +91,8 @@ health_reason(const struct target_health *target, char text[HEALTH_TEXT_MAX])
 		return probe_text(refusal, text);
 	sbuf_init(&reason, text, HEALTH_TEXT_MAX);
 	sbuf_addf(&reason, "%s: %s", name_text(&refusal->zone, zone),
-	    probe_text(refusal, diagnosis));
+	    target->is_misspelt ? MISSPELT_TEXT
+				: probe_text(refusal, diagnosis));
 	if (target->nrefused > 1)
 		sbuf_addf(&reason,
 		    "; %zu zones fail, which \"ddns-muxctl probe\" lists",
@@ -188,6 +192,8 @@ static void
 count_zones(const struct generation *generation, size_t t,
     struct target_health *target)
 {
+	struct zone_health_evidence evidence = {.doubted = NULL};
+	const struct zone_health *misspelt;
 	size_t worker, i;
 
 	target->nrefused = target->naccepted = 0;
@@ -196,6 +202,7 @@ count_zones(const struct generation *generation, size_t t,
 		const struct zone_health_table *table =
 		    &generation->children[worker].zones;
 
+		zone_health_add_evidence(&evidence, table, t);
 		for (i = 0; i < table->count; i++) {
 			const struct zone_health *zone = &table->zones[i];
 
@@ -208,6 +215,12 @@ count_zones(const struct generation *generation, size_t t,
 			else if (target->nrefused++ == 0)
 				target->refusal = zone_health_probe(zone, t);
 		}
+	}
+	misspelt = zone_health_find_misspelt(&evidence);
+	target->is_misspelt = misspelt != NULL && target->nrefused == 0;
+	if (target->is_misspelt) {
+		target->nrefused = 1;
+		target->refusal = zone_health_probe(misspelt, t);
 	}
 }
 

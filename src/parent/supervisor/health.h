@@ -49,6 +49,7 @@ struct target_health {
 	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */
 	struct probe_result refusal; /* the check of the first refused zone */
+	bool is_misspelt; /* that is a misspelt entry of its "zones" */
 	/* The status page adds the samples. They are kept here so that they
 	 * follow the target across a reload. */
 	struct history history;

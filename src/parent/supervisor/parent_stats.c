@@ -35,15 +35,13 @@ parent_stats_info(const struct supervisor *supervisor,
 	    .is_reload_ok = supervisor->reload.is_ok,
 	    .is_repair_overdue =
 		leases_assess(&supervisor->leases, mono_us()) != LEASES_ON_TIME,
+	    .workers = generation_count_workers(supervisor->current),
 	    .restarts = supervisor->restarts,
 	    .log_dropped = log_dropped(),
 	    .zones = supervisor->current->zones,
 	    .nzones = supervisor->current->nzones};
-	size_t i;
 
 	generation_read_zones(supervisor->current);
-	for (i = 0; i < supervisor->current->conf->workers; i++)
-		info.workers += supervisor->current->children[i].pid != 0;
 	return info;
 }
 

@@ -79,6 +79,20 @@ def test_flood_is_bounded_and_fails_only_its_target(start, stack):
     assert "too large to compare" in found["flooder"]
 
 
+@pytest.mark.full
+@pytest.mark.native
+def test_only_copy_of_a_large_zone_is_not_to_be_disabled(start, stack):
+    empty = stack.enter_context(ZoneServer("empty", [ZONE]))
+    daemon = start([stack.enter_context(Flooder(new_contact, FLOOD)), empty],
+                   sync_zones=[ZONE], control_socket=True)
+
+    def status():
+        return " ".join(daemon.ctl("status", status=None).split())
+    wait_for(lambda: "too large to compare" in status(), "no target has failed",
+             2 * TIMEOUT_S)
+    assert "load a dump" in status() and "ddns-muxctl disable" not in status()
+
+
 def run_against(stack, tmp_path, target, *words, **options):
     """Runs ddns-muxctl on that target and an empty one."""
     groups = [stack.enter_context(t).config(name=f"t{number}", timeout_ms=1000)

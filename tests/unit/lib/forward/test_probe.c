@@ -84,7 +84,7 @@ test_shortest_and_longest_zones_fit(void **state)
 #define SKEW(seconds) \
 	SIGNED(NOTAUTH, .cause = TSTAT_BADTIME, .error = 18, \
 	    .has_clock = true, .offset_s = (seconds))
-#define SOA SIGNED(NOERROR, .has_records = true)
+#define SOA SIGNED(NOERROR, .shows_zone = true)
 
 /* The responses of BIND, Knot and PowerDNS, and other possible results. */
 static const struct row {
@@ -202,7 +202,7 @@ test_results_are_stored(void **state)
 	static const struct outcome good = {.class = OUTCOME_APPLIED, .ms = 7};
 	struct forward_response received = {.rcode = RCODE_REFUSED,
 	    .error = 17,
-	    .has_records = true,
+	    .shows_zone = true,
 	    .is_authenticated = true,
 	    .target_time = 1};
 	struct probe_step s;
@@ -215,7 +215,7 @@ test_results_are_stored(void **state)
 	check_row("timeout is fatal", probe_is_fatal(&s));
 	probe_store_result(&s, &good, &received, -5);
 	check_row("signed response",
-	    s.has_response && s.is_authenticated && s.has_records &&
+	    s.has_response && s.is_authenticated && s.shows_zone &&
 		s.has_clock && s.offset_s == -5 && s.rcode == RCODE_REFUSED &&
 		s.error == 17 && s.cause == TSTAT_NO_CAUSE);
 	check_row("response is not fatal", !probe_is_fatal(&s));

@@ -77,7 +77,7 @@ report_target(struct child *child, uint32_t target)
 		zone.zone.steps[i] = (struct probe_step){.is_done = true,
 		    .has_response = true,
 		    .is_authenticated = true,
-		    .has_records = i == PROBE_QUERY};
+		    .shows_zone = i == PROBE_QUERY};
 	for (i = 0; i < child->conf->sync_zones.count; i++) {
 		zone.zone.zone = child->conf->sync_zones.names[i];
 		assert_true(child_store(child, &zone));

@@ -212,7 +212,7 @@ test_untrusted_text_is_escaped(void **state)
 	    (struct probe_step){.is_done = true,
 		.has_response = true,
 		.is_authenticated = true,
-		.has_records = true};
+		.shows_zone = true};
 	t->refusal.steps[PROBE_UPDATE].rcode = RCODE_REFUSED;
 	assert_true(name_from_text(HOSTILE, &t->refusal.zone));
 	set_zone(site, SYNC_FAILED, HOSTILE);

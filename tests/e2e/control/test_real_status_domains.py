@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: ISC
+"""Names in "zones" that are no zones: parent domains, and misspelt entries."""
+import dns.message
+import dns.query
+import pytest
+
+from harness.host import needs
+from harness.real import FORWARD, HOST, REVERSE4
+from harness.real.dhcp_site import KEA_GROUP, DhcpSite
+from harness.real.keys import CLIENT_KEY
+from harness.real.kinds import KINDS
+from harness.real.status import output, report, start_with_zones
+from harness.wait import eventually
+
+MISSPELT = "exmaple.org."
+REASON = f"{MISSPELT}: zone not served; correct this entry"
+
+
+def start(rig, zones_by_server, key_zones=None, **settings):
+    key = CLIENT_KEY.config(**{"zones": key_zones} if key_zones else {})
+    return start_with_zones(rig, zones_by_server, keys=[key],
+                            **{"sync_zones": [], **settings})
+
+
+def assert_named(daemon, server):
+    eventually(lambda: f"{server.name}: {REASON}" in output(
+        daemon, "status", status=None), True)
+    assert report(daemon)["state"] == "degraded"
+    assert REASON in output(daemon, "wait", "--timeout", "1", status=1)
+
+
+def change_zones(daemon, zones_by_server):
+    daemon.rewrite([{**group, "zones": zones} for group, zones in
+                    zip(daemon.target_groups(), zones_by_server)],
+                   daemon.keys, **daemon.settings)
+    daemon.ctl("reload")
+    daemon.wait()
+    daemon.ctl("status")
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("key_zones, settings", [
+    (None, {}), (None, {"workers": 3}), ([FORWARD, REVERSE4], {}),
+    (["org", "arpa"], {}), (None, {"sync_zones": [FORWARD]})], ids=str)
+def test_misspelt_zone_is_named(rig, kind, key_zones, settings):
+    right = [FORWARD, REVERSE4]
+    _, server = rig.add("knot"), rig.add(kind)
+    daemon = start(rig, [right, [MISSPELT, REVERSE4]], key_zones, **settings)
+    assert_named(daemon, server)
+    change_zones(daemon, [right, right])
+
+
+def test_misspelt_zone_is_named_if_the_server_has_no_grant_yet(rig):
+    _, server = rig.add("knot"), rig.add("bind")
+    server.deny_keys(FORWARD)
+    assert_named(start(rig, [".", MISSPELT], FORWARD), server)
+
+
+def test_zone_that_is_misspelt_everywhere_is_named(rig):
+    server = rig.add("knot")
+    assert_named(start(rig, [MISSPELT], FORWARD), server)
+
+
+def test_misspelt_zone_is_named_after_its_first_update(rig):
+    """No setting has the right name."""
+    _, server = rig.add("knot"), rig.add("pdns")
+    daemon = start(rig, [".", MISSPELT])
+    daemon.wait()
+    daemon.update("add pc 60 A 192.0.2.100")
+    assert_named(daemon, server)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+@pytest.mark.parametrize("workers", [1, 3])
+def test_parent_domain_is_not_taken_for_a_mistake(rig, kind, workers):
+    """The second server has the forward zone too, but as a secondary would."""
+    _, server = rig.add("knot"), rig.add(kind)
+    server.deny_keys(FORWARD)
+    daemon = start(rig, [FORWARD, "in-addr.arpa"], workers=workers)
+    daemon.wait()
+    daemon.ctl("status")
+    daemon.update(f"add 100 60 PTR pc.{FORWARD}", zone=REVERSE4)
+    daemon.wait()
+    daemon.ctl("status")
+
+
+def test_unused_parent_domain_is_no_mistake(rig):
+    rig.add("knot")
+    daemon = start(rig, [[FORWARD, "ip6.arpa"]], FORWARD)
+    daemon.wait()
+    daemon.ctl("status")
+
+
+def test_listing_a_zone_below_the_domain_ends_the_alarm(rig):
+    """The second server is left out of the forward zone on purpose."""
+    rig.add("knot")
+    rig.add("knot")
+    daemon = start(rig, [FORWARD, "in-addr.arpa"])
+    eventually(lambda: "also list a zone below it" in output(
+        daemon, "status", status=None), True)
+    change_zones(daemon, [FORWARD, ["in-addr.arpa", REVERSE4]])
+
+
+@needs.namespaces  # or BIND would query the root servers
+def test_cache_and_empty_zones_of_bind_are_no_zones(rig):
+    """It resolves through another server, which has the zone "org"."""
+    domains = ["org", "10.in-addr.arpa", "net"]
+    zones, rig.zones = rig.zones, ("org.",)
+    upstream = rig.launch("knot", "upstream", "")
+    rig.zones = zones
+    dhcp = DhcpSite(rig, "bind")
+    bind, = rig.servers
+    with bind.stopped():
+        bind.TEMPLATE = bind.TEMPLATE.replace("recursion no", "recursion yes")
+        bind.TEMPLATE = bind.TEMPLATE.replace("zones-enable no",
+                                              "zones-enable yes")
+        bind.TEMPLATE += ('zone "org" {{ type forward; forward only; '
+                          "forwarders {{ {host} port %d; }}; }};"
+                          % upstream.port)
+    for name in domains[:2]:
+        assert dns.query.tcp(dns.message.make_query(name, "SOA"), HOST,
+                             port=bind.port).answer
+    dhcp.daemon.keys = [{**KEA_GROUP, "zones": [*KEA_GROUP["zones"], *domains]}]
+    dhcp.daemon.reload()
+    dhcp.daemon.wait()
+    dhcp.daemon.ctl("status")
+    dhcp.kea.join("laptop", 100)
+    assert "0 stale, 0 missing" in dhcp.run()
+    dhcp.assert_like_control()
