@@ -12,9 +12,5 @@
  * error, if a word is invalid or there is nothing to compare.
  */
 int cmd_compare_run(struct session *session, char **words, bool is_json);
-/* Iterates over the distinct zones that the configuration names, except the
- * root. Returns the first if last is NULL, and NULL at the end. */
-const struct name *cmd_compare_next_zone(const struct conf *conf,
-    const struct name *last);
 
 #endif

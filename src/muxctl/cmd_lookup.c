@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/cmd_lookup.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,13 +10,17 @@
 #include "lib/counters/problem_text.h"
 #include "lib/dns/reverse.h"
 #include "lib/dns/text.h"
-#include "muxctl/cmd_compare.h"
+#include "lib/dns/typed_name.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/lookup_verdict.h"
 
 /* For a target, or the daemon, that does not respond. */
 #define TIMEOUT_MS 2000
 #define LINE_SIZE (3 * NAME_TEXT_MAX)
+#define MAC_DIGITS 12
+#define NOT_A_HOST \
+	"neither a host name nor an IP address; give e.g. laptop or " \
+	"192.0.2.100"
 
 static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",
     [HOST_BAD_PTR] = "bad_ptr",
@@ -29,6 +34,7 @@ static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",
 
 struct host_lookup {
 	struct session *session;
+	struct zone_set zones; /* of the configuration */
 	struct problem_list history; /* of all hosts */
 	struct host host;
 };
@@ -79,7 +85,7 @@ static void
 query_records(struct host_lookup *lookup, struct lookup_records *records,
     struct name name)
 {
-	memset(records, 0, sizeof(*records));
+	lookup_records_free(records);
 	records->name = name;
 	name_lower(&records->name);
 	lookup_records_query(lookup->session, records);
@@ -121,11 +127,12 @@ complete_name(struct host_lookup *lookup, const char *label)
 	struct lookup_records *forward = &lookup->host.forward;
 	char text[2 * NAME_TEXT_MAX], suffix[NAME_TEXT_MAX];
 	struct name name, fallback = forward->name;
-	const struct name *zone = NULL;
 	bool has_zone = false;
+	size_t i;
 
-	while ((zone = cmd_compare_next_zone(lookup->session->conf, zone)) !=
-	       NULL) {
+	for (i = 0; i < lookup->zones.count; i++) {
+		const struct name *zone = &lookup->zones.names[i];
+
 		snprintf(text, sizeof(text), "%s.%s", label,
 		    name_text(zone, suffix));
 		if (reverse_is_zone(zone) || !name_from_text(text, &name))
@@ -349,6 +356,22 @@ fail(const char *subject, const char *reason)
 	return HOST_LOOKUP_ERROR;
 }
 
+/* Returns whether a valid host name looks like a hardware address, as in
+ * 02-00-5e-00-53-01 or 0200.5e00.53ab. */
+static bool
+resembles_mac(const char *text)
+{
+	size_t ndigits = 0;
+
+	for (; *text != '\0'; text++) {
+		if (isxdigit((unsigned char)*text))
+			ndigits++;
+		else if (*text != '-' && *text != '.')
+			return false;
+	}
+	return ndigits == MAC_DIGITS;
+}
+
 static int
 look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 {
@@ -362,10 +385,10 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	struct sbuf sentence;
 
 	if (!addr_parse_bare(operand, &host->address) &&
-	    !name_from_text(operand, &host->forward.name))
-		return fail(operand, "neither a host name nor an IP address");
-	if (strpbrk(operand, ".:") == NULL &&
-	    cmd_compare_next_zone(session->conf, NULL) == NULL)
+	    typed_name_parse(operand, TYPED_OWNER, &host->forward.name) !=
+		TYPED_OK)
+		return fail(operand, NOT_A_HOST);
+	if (strpbrk(operand, ".:") == NULL && lookup->zones.count == 0)
 		return fail(operand,
 		    "no zones are configured; give the full name");
 	host->now_s = wall_s();
@@ -390,6 +413,9 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 		    session->errors[first_silent]);
 		return fail(operand, buf);
 	}
+	if (host->address.sa.sa_family == AF_UNSPEC && resembles_mac(operand) &&
+	    targets_is_empty(subject->having) && host->problems.count == 0)
+		return fail(operand, NOT_A_HOST);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
 	verdict = lookup_verdict_judge(host, session->conf, &sentence);
@@ -403,6 +429,18 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	return HOST_LOOKUP_NOT_OK;
 }
 
+static void
+free_lookup(struct host_lookup *lookup)
+{
+	size_t i;
+
+	lookup_records_free(&lookup->host.forward);
+	for (i = 0; i < lookup->host.nreverses; i++)
+		lookup_records_free(&lookup->host.reverses[i]);
+	free(lookup->zones.names);
+	free(lookup);
+}
+
 int
 cmd_lookup_run(struct session *session, const char *operand, bool is_json)
 {
@@ -412,7 +450,10 @@ cmd_lookup_run(struct session *session, const char *operand, bool is_json)
 	if (lookup == NULL)
 		return fail("lookup", "out of memory");
 	lookup->session = session;
-	status = look_up(lookup, operand, is_json);
-	free(lookup);
+	if (conf_list_zones(session->conf, &lookup->zones))
+		status = look_up(lookup, operand, is_json);
+	else
+		status = fail("lookup", "out of memory");
+	free_lookup(lookup);
 	return status;
 }

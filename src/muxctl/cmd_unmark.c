@@ -8,6 +8,7 @@
 #include "lib/base/mono.h"
 #include "lib/dns/text.h"
 #include "lib/os/disabled.h"
+#include "muxctl/argument.h"
 #include "muxctl/ctl_client.h"
 #include "muxctl/differences.h"
 #include "sync/io/batch.h"
@@ -253,10 +254,10 @@ cmd_unmark_run(struct session *session, const char *zone, bool is_confirmed)
 	struct name named;
 
 	if (zone != NULL) {
-		if (!name_from_text(zone, &named) ||
-		    named.len > CONF_SYNC_ZONE_LEN_MAX)
+		if (!argument_parse_zone(zone, &named))
+			return EXIT_CTL_ERROR;
+		if (named.len > CONF_SYNC_ZONE_LEN_MAX)
 			return ctl_client_fail(zone, "invalid zone name");
-		name_lower(&named);
 		zones = (struct zone_set){.names = &named, .count = 1};
 	}
 	if (zones.count == 0)

@@ -7,6 +7,7 @@
 
 #include "lib/dns/rdata.h"
 #include "lib/dns/text.h"
+#include "muxctl/leases/array.h"
 
 #define MS_PER_S 1000
 #define DHCPD_TXT_DIGITS 34
@@ -19,13 +20,28 @@ static const uint16_t other_types[] = {TYPE_MX, TYPE_SRV, TYPE_SSHFP, TYPE_CAA,
     TYPE_HTTPS, TYPE_NAPTR, TYPE_HINFO, TYPE_DNAME};
 
 static void
+free_lines(struct record_lines *set)
+{
+	while (set->count > 0)
+		free(set->lines[--set->count]);
+	free(set->lines);
+	set->lines = NULL;
+}
+
+/* Returns false if out of memory. */
+static bool
 add_line(struct record_lines *set, const struct rr *rr)
 {
+	char **grown = array_grow(set->lines, set->count, sizeof(*grown));
+	static char text[RR_TEXT_MAX];
 	char type[TYPE_TEXT_MAX];
 	struct sbuf line;
 	char *c;
 
-	sbuf_init(&line, set->lines[set->count++], RECORDS_TEXT_SIZE);
+	if (grown == NULL)
+		return false;
+	set->lines = grown;
+	sbuf_init(&line, text, sizeof(text));
 	sbuf_addf(&line, "%u %s ", (unsigned)rr->ttl,
 	    type_text(rr->type, type));
 	c = line.text + line.len;
@@ -35,6 +51,9 @@ add_line(struct record_lines *set, const struct rr *rr)
 		for (; *c != '\0'; c++)
 			*c = (char)tolower((unsigned char)*c);
 	}
+	if ((c = strdup(text)) != NULL)
+		set->lines[set->count++] = c;
+	return c != NULL;
 }
 
 /* Returns whether a TXT record identifies a client of ISC dhcpd. In its update
@@ -53,9 +72,26 @@ is_dhcpd_txt(struct rd rdata)
 	return rd_at_end(&rdata);
 }
 
-static void
+/* Returns false if out of memory. */
+static bool
+add_address(struct lookup_records *records, const struct addr *address)
+{
+	struct addr *grown =
+	    array_grow(records->addresses, records->naddresses, sizeof(*grown));
+
+	if (grown == NULL)
+		return false;
+	records->addresses = grown;
+	records->addresses[records->naddresses++] = *address;
+	return true;
+}
+
+/* Returns false if out of memory. */
+static bool
 add_fact(struct lookup_records *records, struct rr *rr)
 {
+	struct addr address;
+
 	records->last_type = rr->type;
 	if (rr->type == TYPE_TXT)
 		records->has_dhcpd_txt |= is_dhcpd_txt(rr->rdata);
@@ -65,15 +101,15 @@ add_fact(struct lookup_records *records, struct rr *rr)
 		name_read(&rr->rdata, &records->ptr);
 	else if (rr->type == TYPE_CNAME)
 		name_read(&rr->rdata, &records->cname);
-	else if (rdata_read_address(rr->type, rr->rdata,
-		     &records->addresses[records->naddresses]))
-		records->naddresses++;
+	else if (rdata_read_address(rr->type, rr->rdata, &address))
+		return add_address(records, &address);
+	return true;
 }
 
 /* Adds the answers in the session's last response that have this owner and type
- * to set, and to facts unless that is NULL. */
-static void
-add_answers(const struct session *session, const struct name *owner,
+ * to set, and to facts unless that is NULL. Returns false after an error. */
+static bool
+add_answers(struct session *session, size_t target, const struct name *owner,
     uint16_t type, struct record_lines *set, struct lookup_records *facts)
 {
 	bool is_opaque = *rdata_layout(type) == '\0';
@@ -84,25 +120,28 @@ add_answers(const struct session *session, const struct name *owner,
 	(void)msg_parse(session->response, session->response_len, &msg);
 	rd_init(&reader, session->response, msg.authority_start);
 	reader.pos = msg.answer_start;
-	while (!rd_at_end(&reader) && set->count < RECORDS_MAX) {
+	while (!rd_at_end(&reader)) {
 		rr_read(&reader, &rr);
 		if (!rd_ok(&reader))
-			return;
+			break;
 		if (rr.type != type || !name_eq(&rr.owner, owner))
 			continue;
 		/* Opaque RDATA can be shown even if it is malformed. */
 		if (!is_opaque && !rdata_is_well_formed(type, rr.rdata))
 			continue;
-		add_line(set, &rr);
-		if (facts != NULL)
-			add_fact(facts, &rr);
+		if (!add_line(set, &rr) ||
+		    (facts != NULL && !add_fact(facts, &rr))) {
+			session_fail(session, target, "out of memory");
+			return false;
+		}
 	}
+	return true;
 }
 
 static int
 compare_lines(const void *a, const void *b)
 {
-	return strcmp(a, b);
+	return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
 /* Reads a target's records. Returns false if it is not authoritative. */
@@ -115,18 +154,21 @@ query_types(struct session *session, size_t target, const struct name *owner,
 
 	for (i = 0; i < sizeof(types) / sizeof(types[0]); i++) {
 		if (session_query(session, target, owner, types[i], &rr) ==
-		    MSG_ANSWER_FAILED)
+			MSG_ANSWER_FAILED ||
+		    !add_answers(session, target, owner, types[i], set, facts))
 			return false;
-		add_answers(session, owner, types[i], set, facts);
 	}
 	for (i = 0; set->count == 0 &&
 		    i < sizeof(other_types) / sizeof(other_types[0]);
 	     i++) {
 		if (session_query(session, target, owner, other_types[i],
-			&rr) == MSG_ANSWER_FOUND)
-			add_answers(session, owner, other_types[i], set, facts);
+			&rr) == MSG_ANSWER_FOUND &&
+		    !add_answers(session, target, owner, other_types[i], set,
+			facts))
+			return false;
 	}
-	qsort(set->lines, set->count, sizeof(set->lines[0]), compare_lines);
+	array_sort(set->lines, set->count, sizeof(set->lines[0]),
+	    compare_lines);
 	return true;
 }
 
@@ -152,6 +194,7 @@ is_repeated_below(struct session *session, size_t target,
 	struct name child;
 	char label[sizeof("01234567")];
 	struct wr writer;
+	bool is_repeated;
 
 	snprintf(label, sizeof(label), "%08x", (unsigned)arc4random());
 	wr_init(&writer, child.data, sizeof(child.data));
@@ -160,9 +203,11 @@ is_repeated_below(struct session *session, size_t target,
 	wr_bytes(&writer, records->name.data + offset,
 	    records->name.len - offset);
 	child.len = (uint8_t)writer.pos;
-	return wr_ok(&writer) &&
-	       query_types(session, target, &child, &child_set, NULL) &&
-	       lines_equal(&child_set, &records->targets[target]);
+	is_repeated = wr_ok(&writer) &&
+		      query_types(session, target, &child, &child_set, NULL) &&
+		      lines_equal(&child_set, &records->targets[target]);
+	free_lines(&child_set);
+	return is_repeated;
 }
 
 /* Returns whether a wildcard supplies a target's records. It then also applies
@@ -244,7 +289,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 			targets_add(&records->authoritative, t);
 		if (!is_authoritative ||
 		    (set->count > 0 && is_from_wildcard(session, t, records)))
-			set->count = 0;
+			free_lines(set);
 		if (set->count > 0)
 			targets_add(&records->having, t);
 		if (targets_is_empty(records->having)) {
@@ -256,6 +301,17 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 	}
 	assert(targets_contain_all(records->authoritative, records->having));
 	query_last_change(session, records);
+}
+
+void
+lookup_records_free(struct lookup_records *records)
+{
+	size_t t;
+
+	for (t = 0; t < CONF_TARGETS_MAX; t++)
+		free_lines(&records->targets[t]);
+	free(records->addresses);
+	memset(records, 0, sizeof(*records));
 }
 
 bool

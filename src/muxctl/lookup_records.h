@@ -9,12 +9,9 @@
 #include "lib/counters/problem.h"
 #include "sync/io/session.h"
 
-#define RECORDS_MAX 32 /* per target; further ones are ignored */
-#define RECORDS_TEXT_SIZE 320 /* a longer record is truncated */
-
 /* One target's records, each as "TTL TYPE RDATA", sorted. */
 struct record_lines {
-	char lines[RECORDS_MAX][RECORDS_TEXT_SIZE];
+	char **lines;
 	size_t count;
 };
 
@@ -27,7 +24,7 @@ struct lookup_records {
 	struct record_lines targets[CONF_TARGETS_MAX];
 
 	/* These come from the first target in "having". */
-	struct addr addresses[RECORDS_MAX];
+	struct addr *addresses;
 	size_t naddresses;
 	struct name ptr, cname; /* len 0: none */
 	uint32_t dhcid_type; /* as in struct problem */
@@ -48,6 +45,8 @@ struct lookup_records {
  */
 void lookup_records_query(struct session *session,
     struct lookup_records *records);
+/* Frees what lookup_records_query() has allocated, and zeroes records. */
+void lookup_records_free(struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address on the first target that has any

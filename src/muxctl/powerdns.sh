@@ -21,6 +21,11 @@ object() {
 # Ends the script before any change, if no further check is possible.
 refuse() { fail "$@" 'Nothing was changed.'; }
 
+# Prints a name as one word, for a command that a message suggests.
+quote() {
+  printf '%s\n' "$1" | sed "/[^A-Za-z0-9._/-]/{s/'/'\\\\''/g; s/.*/'&'/;}"
+}
+
 # Shows the output of a command only if it fails.
 quietly() {
   output=$("$@" 2>&1) || { printf '%s\n' "$output" >&2; return 1; }
@@ -91,7 +96,7 @@ check_key() {
   *"<${key%.} $algorithm $secret>"*) has_key=true ;;
   *"<${key%.} "*)
     object "a different key is already named $key If nothing uses it," \
-        "run \"pdnsutil delete-tsig-key $key\"." ;;
+        "run \"pdnsutil delete-tsig-key $(quote "$key")\"." ;;
   *) has_key=false ;;
   esac
 }
@@ -107,7 +112,8 @@ check_unsigned_clients() {
       object "the zone $1 requires no key for updates from" $clients \
       'and our key would lock those clients out. When none of them lacks' \
       'a key (ADOPTING.md 1.1), run' \
-      "\"pdnsutil add-meta $1 TSIG-ALLOW-DNSUPDATE $key\"."
+      "\"pdnsutil add-meta $(quote "$1") TSIG-ALLOW-DNSUPDATE" \
+      "$(quote "$key")\"."
 }
 
 # Prints the first zone whose NOTIFY is signed with a key other than ours.
@@ -134,7 +140,7 @@ check_notify() {
   else
     object "$problem Signing must stay on for $signing_zone. Give the" \
         'secondaries a key, and run' \
-        "\"pdnsutil add-meta $1 TSIG-ALLOW-AXFR THEIR-KEY\"."
+        "\"pdnsutil add-meta $(quote "$1") TSIG-ALLOW-AXFR THEIR-KEY\"."
   fi
 }
 
@@ -165,7 +171,8 @@ check_leftovers() {
     for client in $clients; do
       is_among "$other" "$@" && is_among "$client" $addresses ||
           object "$problem the permission of $client to update $other." \
-          "Remove it with \"pdnsutil set-meta $other ALLOW-DNSUPDATE-FROM\"."
+          "Remove it with \"pdnsutil set-meta $(quote "$other")" \
+          'ALLOW-DNSUPDATE-FROM".'
     done
   done
 }

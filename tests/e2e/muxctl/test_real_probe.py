@@ -20,7 +20,7 @@ from harness.real.bind import InlineBind
 from harness.real.bookkeeping import marker
 from harness.real.kea import claim
 from harness.real.keys import random_key
-from harness.real.kinds import BASE_CLASSES, RIG_CLASSES
+from harness.real.kinds import BASE_CLASSES, RIG_CLASSES, restrict_types
 from harness.real.knot import Knot, with_dnsproxy
 from harness.real.link import Link
 from harness.real.messages import lookup
@@ -453,3 +453,36 @@ def test_probe_warns_of_a_partly_signed_zone(empty_site, names):
     unsigned.run("pdnsutil import-zone-key example.org key active ksk")
     unsigned.restart("pdns")
     assert "signed on" not in site.kea.run("ddns-muxctl probe")
+
+
+KEA = {"types": ["A", "AAAA", "PTR", "DHCID", "ANY"]}
+DHCP_ONLY = "grant mux subdomain dhcp.{zone} A DHCID;"
+
+
+@pytest.mark.parametrize("grant, settings, status, expected", [
+    ("grant other zonesub ANY;", KEA, 1, "updates of .* DHCID are refused"),
+    ("grant other zonesub ANY;", {}, 0, "OK: the key .*; warning: updates of"),
+    ("grant mux zonesub A PTR;", KEA, 1, "updates of .* DHCID are refused"),
+    ("grant mux zonesub A DHCID;", KEA, 0, OK + "$"),
+    (DHCP_ONLY, KEA, 1, 'updates of .* narrow the client key\'s "names"'),
+    (DHCP_ONLY, {**KEA, "names": f"*.dhcp.{FORWARD}"}, 0, OK + "$"),
+    ("grant mux name _acme-challenge.{zone} TXT;",
+     {"names": "_acme-challenge.*", "types": "TXT"}, 0, OK + "$"),
+    ("grant mux zonesub ANY;", {"names": f"www.{FORWARD}", "types": "A"},
+     0, OK + "$")])
+def test_probe_tests_the_grants_of_bind_without_sync(rig, grant, settings,
+                                                     status, expected):
+    server = rig.add("bind")
+    reconfigure(server, "allow-update {{ {keys} }}",
+                "update-policy {{ " + grant + " }}")
+    daemon = rig.daemon(sync_zones=[], keys=[CLIENT_KEY.config(**settings)])
+    with rig.unchanged(lambda one: one.axfr()):
+        assert re.match(expected, daemon.ctl("probe", server.name, FORWARD,
+                                             status=status))
+
+
+def test_probe_tests_the_types_of_knot_without_sync(rig):
+    restrict_types(rig.add("knot"), "A", "PTR")
+    daemon = rig.daemon(sync_zones=[], keys=[CLIENT_KEY.config(**KEA)])
+    assert "DHCID are refused" in daemon.ctl("probe", "knot-1", FORWARD,
+                                             status=1)

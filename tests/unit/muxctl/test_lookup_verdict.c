@@ -83,9 +83,12 @@ set_lines(struct lookup_records *records, const char *line, const char *other)
 
 	records->authoritative = records->having = ALL_TARGETS;
 	for (i = 0; i < TARGETS; i++) {
-		strlcpy(records->targets[i].lines[0],
-		    other != NULL && i == TARGETS - 1 ? other : line,
-		    RECORDS_TEXT_SIZE);
+		char **lines = malloc(sizeof(*lines));
+
+		assert_non_null(lines);
+		lines[0] =
+		    strdup(other != NULL && i == TARGETS - 1 ? other : line);
+		records->targets[i].lines = lines;
 		records->targets[i].count = 1;
 	}
 }
@@ -94,7 +97,7 @@ static void
 set_reverse(struct lookup_records *reverse, const struct row *row)
 {
 	const char *ptr = row->ptr != NULL ? row->ptr : HOST_NAME ".";
-	char line[RECORDS_TEXT_SIZE];
+	char line[NAME_TEXT_MAX];
 
 	build_name("1.2.0.192.in-addr.arpa", &reverse->name);
 	switch (row->reverse) {
@@ -128,6 +131,8 @@ add_records(struct host *host, const struct row *row)
 	}
 	if (row->content != LEASE && row->content != STATIC)
 		return;
+	forward->addresses = malloc(sizeof(*forward->addresses));
+	assert_non_null(forward->addresses);
 	assert_true(addr_parse(OWN_ADDRESS, 0,
 	    &forward->addresses[forward->naddresses++]));
 	set_lines(forward, "60 A 192.0.2.1",
@@ -177,6 +182,8 @@ judge(const struct row *row, struct sbuf *out)
 	free(client.names.names);
 	check_row_int(row->name, lookup_verdict_is_equal(&host),
 	    !row->a_differs && !row->ptr_differs);
+	lookup_records_free(&host.forward);
+	lookup_records_free(&host.reverses[0]);
 	return verdict;
 }
 

@@ -1,0 +1,21 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/argument.h"
+
+#include "lib/base/log.h"
+#include "lib/dns/typed_name.h"
+#include "muxctl/ctl_client.h"
+
+bool
+argument_parse_zone(const char *text, struct name *zone)
+{
+	enum typed_name_error error = typed_name_parse(text, TYPED_ZONE, zone);
+	char reason[LOG_LINE_MAX];
+
+	if (error == TYPED_OK)
+		return true;
+	snprintf(reason, sizeof(reason), "invalid zone name; %s",
+	    error == TYPED_LIST ? "give one zone, or repeat --zone for each"
+				: typed_name_advice(error));
+	(void)ctl_client_fail(text, reason);
+	return false;
+}

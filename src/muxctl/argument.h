@@ -1,0 +1,12 @@
+/* SPDX-License-Identifier: ISC */
+/* Arguments that several commands have. Errors: printed to standard error. */
+#ifndef MUXCTL_ARGUMENT_H
+#define MUXCTL_ARGUMENT_H
+
+#include "lib/dns/name.h"
+
+/* Parses the name of a zone (lib/dns/typed_name.h), and converts it to lower
+ * case. Returns false after printing an error. */
+bool argument_parse_zone(const char *text, struct name *zone);
+
+#endif

@@ -1,0 +1,27 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Tests a server's update policy in a zone that is not synced. BIND's
+ * update-policy judges only the records of an update, so a probe without any
+ * (lib/forward/probe.h) passes even if our key has no grant. Threads: one.
+ */
+#ifndef MUXCTL_PROBE_POLICY_H
+#define MUXCTL_PROBE_POLICY_H
+
+#include "lib/base/sbuf.h"
+#include "muxctl/probe_client.h"
+
+/* The result of probe_policy_test(). */
+enum probe_policy_result {
+	POLICY_ALLOWS, /* or it could not be tested */
+	POLICY_NARROW, /* a client may, but need not, send what was refused */
+	POLICY_REFUSES_LEASES /* Kea's key needs what was refused */
+};
+
+/*
+ * Sends an update that some client key allows, but that changes nothing. Unless
+ * the result is POLICY_ALLOWS, adds the cause and the remedy to text.
+ */
+enum probe_policy_result probe_policy_test(struct probe_client *client,
+    const struct conf *conf, const struct name *zone, struct sbuf *text);
+
+#endif
