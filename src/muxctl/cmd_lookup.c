@@ -18,9 +18,6 @@
 #define TIMEOUT_MS 2000
 #define LINE_SIZE (3 * NAME_TEXT_MAX)
 #define MAC_DIGITS 12
-#define NOT_A_HOST \
-	"neither a host name nor an IP address; give e.g. laptop or " \
-	"192.0.2.100"
 
 static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",
     [HOST_BAD_PTR] = "bad_ptr",
@@ -387,7 +384,8 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	if (!addr_parse_bare(operand, &host->address) &&
 	    typed_name_parse(operand, TYPED_OWNER, &host->forward.name) !=
 		TYPED_OK)
-		return fail(operand, NOT_A_HOST);
+		return fail(operand, "neither a host name nor an IP address; "
+				     "give e.g. laptop or 192.0.2.100");
 	if (strpbrk(operand, ".:") == NULL && lookup->zones.count == 0)
 		return fail(operand,
 		    "no zones are configured; give the full name");
@@ -413,12 +411,13 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 		    session->errors[first_silent]);
 		return fail(operand, buf);
 	}
-	if (host->address.sa.sa_family == AF_UNSPEC && resembles_mac(operand) &&
-	    targets_is_empty(subject->having) && host->problems.count == 0)
-		return fail(operand, NOT_A_HOST);
 
 	sbuf_init(&sentence, buf, sizeof(buf));
 	verdict = lookup_verdict_judge(host, session->conf, &sentence);
+	if ((verdict == HOST_UNKNOWN || verdict == HOST_NO_ZONE) &&
+	    host->address.sa.sa_family == AF_UNSPEC && resembles_mac(operand))
+		sbuf_add(&sentence, ". If you have given a hardware address, "
+				    "give the host's name or IP address");
 	if (is_json)
 		print_json(lookup, verdict, sentence.text);
 	else

@@ -222,14 +222,20 @@ set_knot_item(struct conf_lexer *lex, const struct knot_key *key, char **item,
 	*item = value;
 }
 
-/* Handles a line "item: value", where value is NULL if it has no colon. */
+/* Handles a line "item: value". */
 static void
-parse_knot_line(struct search *search, struct knot_key *key, const char *item,
-    char *value)
+parse_knot_line(struct search *search, struct knot_key *key, char *line)
 {
 	struct conf_lexer *lex = &search->lex;
-	bool is_hmac = strncasecmp(item, "hmac", strlen("hmac")) == 0;
+	const char *item;
+	char *value;
 
+	line[strcspn(line, "#")] = '\0';
+	item = trim(strsep(&line, ":"), CONF_BLANK "-");
+	value = line != NULL ? trim(line, CONF_BLANK "\"") : NULL;
+	if (*item == '\0' || strcmp(item, "key") == 0 ||
+	    strcmp(item, "comment") == 0)
+		return;
 	if (value == NULL) {
 		conf_lexer_fail(lex, lex->line,
 		    key->name != NULL ? "\":\" is missing" : UNKNOWN_FORMAT);
@@ -241,7 +247,8 @@ parse_knot_line(struct search *search, struct knot_key *key, const char *item,
 		set_knot_item(lex, key, &key->algorithm, value);
 	} else if (strcmp(item, "secret") == 0) {
 		set_knot_item(lex, key, &key->secret, value);
-	} else if (is_hmac && strchr(value, ':') != NULL) {
+	} else if (strncasecmp(item, "hmac", strlen("hmac")) == 0 &&
+		   strchr(value, ':') != NULL) {
 		const char *name = strsep(&value, ":");
 
 		add_key(search, name, item, value);
@@ -263,18 +270,12 @@ parse_knot(struct search *search)
 {
 	struct conf_lexer *lex = &search->lex;
 	struct knot_key key = {.name = NULL};
-	char *item, *value;
 
-	for (lex->line = 0; lex->at != NULL && lex->error == NULL;) {
-		lex->line++;
-		value = strsep(&lex->at, "\n");
-		value[strcspn(value, "#")] = '\0';
-		item = trim(strsep(&value, ":"), CONF_BLANK "-");
-		if (*item == '\0' || strcmp(item, "key") == 0 ||
-		    strcmp(item, "comment") == 0)
-			continue;
-		parse_knot_line(search, &key, item,
-		    value != NULL ? trim(value, CONF_BLANK "\"") : NULL);
+	while (lex->at != NULL && lex->error == NULL) {
+		bool is_at_newline = lex->at[strcspn(lex->at, "\r\n")] == '\n';
+
+		parse_knot_line(search, &key, strsep(&lex->at, "\r\n"));
+		lex->line += is_at_newline;
 	}
 	return lex->error == NULL &&
 	       (key.name == NULL ||
