@@ -1,7 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/probe_policy.h"
 
+#include "lib/dns/reverse.h"
 #include "lib/dns/text.h"
+#include "lib/request/acl.h"
 #include "sync/rules/metadata.h"
 
 /* The wildcard label in wire format, and a host's label to replace it. */
@@ -9,10 +11,11 @@
 #define TEST_LABEL "\016ddns-mux-probe"
 #define LEN(label) (sizeof(label) - 1)
 
-/* An RRset that a client key may change. */
-struct sample {
-	struct rr rr; /* only its owner and type */
-	bool is_for_leases;
+/* The test of one zone on one server. */
+struct test {
+	struct probe_client *client;
+	const struct name *zone;
+	struct rr rr; /* the owner and the type of the last update */
 };
 
 /* Replaces a pattern's wildcard: with the zone if it is the last of several
@@ -43,109 +46,169 @@ expand_pattern(const struct name *pattern, const struct name *zone,
 	return wr_ok(&writer) && name_is_subdomain(owner, zone);
 }
 
+/* Sets owner to the nth name that the key allows in the zone: for 0 that of any
+ * host, and then one for each pattern. Returns false if there is none. */
 static bool
-choose_owner(const struct conf_client *key, const struct name *zone,
+find_owner(const struct conf_client *key, const struct name *zone, size_t nth,
     struct name *owner)
 {
 	static const struct name any = {sizeof(WILDCARD), WILDCARD};
+
+	return expand_pattern(nth > 0 ? &key->names.names[nth - 1] : &any, zone,
+		   owner) &&
+	       acl_allows_name(key, owner);
+}
+
+static bool
+has_name(const struct conf_client *key, const struct name *zone)
+{
+	struct name owner;
 	size_t i;
 
-	for (i = 0; i < key->names.count; i++) {
-		if (expand_pattern(&key->names.names[i], zone, owner))
+	for (i = 0; i <= key->names.count; i++) {
+		if (find_owner(key, zone, i, &owner))
 			return true;
 	}
-	return key->names.count == 0 && expand_pattern(&any, zone, owner);
+	return false;
 }
 
-/* Prefers DHCID, which Kea writes in all zones. Returns false if the key has no
- * type of data. */
 static bool
-choose_type(const struct conf_client *key, struct sample *sample)
+lists_type(const struct conf_client *key, uint16_t type)
 {
-	bool has_default = key->types.count == 0, has_type = false;
 	size_t i;
 
-	sample->is_for_leases = key->leases_only;
 	for (i = 0; i < key->types.count; i++) {
-		uint16_t type = key->types.types[i];
-
-		has_default |= type == CONF_TYPES_DEFAULT;
-		sample->is_for_leases |= type == TYPE_DHCID;
-		if (!has_type && type != TYPE_ANY && type != TYPE_AXFR) {
-			sample->rr.type = type;
-			has_type = true;
-		}
+		if (key->types.types[i] == type)
+			return true;
 	}
-	if (has_default || sample->is_for_leases)
-		sample->rr.type = TYPE_DHCID;
-	return has_default || has_type;
+	return false;
 }
 
-/* Takes the sample from Kea's key, or else from the first key of the zone.
- * Returns false if there is none. */
 static bool
-choose_sample(const struct conf *conf, const struct name *zone,
-    struct sample *chosen)
+is_for_leases(const struct conf_client *key)
 {
-	bool is_chosen = false;
-	size_t i;
-
-	for (i = 0; i < conf->nclients; i++) {
-		const struct conf_client *key = &conf->clients[i];
-		struct sample sample = {.is_for_leases = false};
-
-		if (!zone_set_covers(&key->zones, zone) ||
-		    !choose_type(key, &sample) ||
-		    !choose_owner(key, zone, &sample.rr.owner))
-			continue;
-		if (!is_chosen || sample.is_for_leases)
-			*chosen = sample;
-		is_chosen = true;
-		if (sample.is_for_leases)
-			break;
-	}
-	return is_chosen;
+	return key->leases_only || lists_type(key, TYPE_DHCID);
 }
 
-/* Deletes the RRset, provided that it does not exist (RFC 2136 2.4.3, 2.5.2).
- */
-static struct probe_step
-delete_nothing(struct probe_client *client, const struct name *zone,
-    struct rr rr)
+/* Returns Kea's key, or else the first key of the zone, or else NULL. */
+static const struct conf_client *
+choose_key(const struct conf *conf, const struct name *zone)
+{
+	const struct conf_client *key, *chosen = NULL;
+
+	for (key = conf->clients; key < conf->clients + conf->nclients; key++) {
+		if (!zone_set_covers(&key->zones, zone) || !has_name(key, zone))
+			continue;
+		if (is_for_leases(key))
+			return key;
+		if (chosen == NULL)
+			chosen = key;
+	}
+	return chosen;
+}
+
+/* Adds an update that changes nothing: it deletes an RRset, provided that there
+ * is none (RFC 2136 2.4.3, 2.5.2). */
+static void
+add_deletion(struct builder *builder, struct rr rr)
+{
+	rd_init(&rr.rdata, rr.owner.data, 0);
+	rr.class = CLASS_NONE;
+	builder_add(builder, MSG_PREREQ, &rr);
+	rr.class = CLASS_ANY;
+	builder_add(builder, MSG_UPDATE, &rr);
+}
+
+/* BIND allows any deletion of absent PTR records. So this update adds one,
+ * provided that it is already there (RFC 2136 2.4.2, 2.5.1). */
+static void
+add_ptr(struct builder *builder, struct rr rr)
+{
+	static const uint8_t target[] = TEST_LABEL "\007invalid";
+
+	rd_init(&rr.rdata, target, sizeof(target));
+	rr.class = CLASS_IN;
+	builder_add(builder, MSG_PREREQ, &rr);
+	builder_add(builder, MSG_UPDATE, &rr);
+}
+
+static bool
+is_refused(struct test *test, uint16_t type)
 {
 	uint8_t wire[DNS_MSG_MAX];
 	struct builder builder;
 	struct request request;
+	struct probe_step step;
 
-	builder_init(&builder, wire, OPCODE_UPDATE, zone, TYPE_SOA);
-	rd_init(&rr.rdata, wire, 0);
-	rr.class = CLASS_NONE;
-	builder_add(&builder, MSG_PREREQ, &rr);
-	rr.class = CLASS_ANY;
-	builder_add(&builder, MSG_UPDATE, &rr);
+	builder_init(&builder, wire, OPCODE_UPDATE, test->zone, TYPE_SOA);
+	test->rr.type = type;
+	if (type == TYPE_PTR)
+		add_ptr(&builder, test->rr);
+	else
+		add_deletion(&builder, test->rr);
 	(void)metadata_end_request(&builder, &request);
-	return probe_client_exchange(client, &request);
+	step = probe_client_exchange(test->client, &request);
+	/* Knot returns NOTAUTH if its ACL denies the name or the type. */
+	return step.has_response &&
+	       (step.rcode == RCODE_REFUSED || step.rcode == RCODE_NOTAUTH);
+}
+
+/* A lease needs its DHCID record, and a PTR record or one kind of address. Any
+ * zone can have the PTR records of a classless delegation (RFC 2317 5.2). */
+static bool
+refuses_lease(struct test *test)
+{
+	if (is_refused(test, TYPE_DHCID))
+		return true;
+	if (reverse_is_zone(test->zone))
+		return is_refused(test, TYPE_PTR);
+	if (!is_refused(test, TYPE_A) || !is_refused(test, TYPE_AAAA) ||
+	    !is_refused(test, TYPE_PTR))
+		return false;
+	test->rr.type = TYPE_A; /* which most sites need */
+	return true;
+}
+
+/* Tests the records of a lease if the key allows those, and otherwise the first
+ * type of data that it lists. */
+static bool
+refuses_owner(struct test *test, const struct conf_client *key)
+{
+	size_t i;
+
+	if (is_for_leases(key) || key->types.count == 0 ||
+	    lists_type(key, CONF_TYPES_DEFAULT))
+		return refuses_lease(test);
+	for (i = 0; i < key->types.count; i++) {
+		uint16_t type = key->types.types[i];
+
+		if (type != TYPE_ANY && type != TYPE_AXFR)
+			return is_refused(test, type);
+	}
+	return false;
 }
 
 enum probe_policy_result
 probe_policy_test(struct probe_client *client, const struct conf *conf,
     const struct name *zone, struct sbuf *text)
 {
+	const struct conf_client *key = choose_key(conf, zone);
+	struct test test = {.client = client, .zone = zone};
 	char owner[NAME_TEXT_MAX], type[TYPE_TEXT_MAX];
-	struct probe_step step;
-	struct sample sample;
+	size_t i;
 
-	if (!choose_sample(conf, zone, &sample))
-		return POLICY_ALLOWS;
-	step = delete_nothing(client, zone, sample.rr);
-	/* Knot returns NOTAUTH if its ACL denies the name or the type. */
-	if (!step.has_response ||
-	    (step.rcode != RCODE_REFUSED && step.rcode != RCODE_NOTAUTH))
-		return POLICY_ALLOWS;
-	sbuf_addf(text,
-	    "updates of %.300s %s are refused; check its update policy, or "
-	    "narrow the client key's \"names\" and \"types\"",
-	    name_text(&sample.rr.owner, owner),
-	    type_text(sample.rr.type, type));
-	return sample.is_for_leases ? POLICY_REFUSES_LEASES : POLICY_NARROW;
+	for (i = 0; key != NULL && i <= key->names.count; i++) {
+		if (!find_owner(key, zone, i, &test.rr.owner) ||
+		    !refuses_owner(&test, key))
+			continue;
+		sbuf_addf(text,
+		    "updates of %.300s %s are refused; check its update "
+		    "policy, or "
+		    "narrow the client key's \"names\" and \"types\"",
+		    name_text(&test.rr.owner, owner),
+		    type_text(test.rr.type, type));
+		return is_for_leases(key) ? POLICY_REFUSES_LEASES
+					  : POLICY_NARROW;
+	}
+	return POLICY_ALLOWS;
 }

@@ -18,7 +18,7 @@ enum probe_policy_result {
 };
 
 /*
- * Sends an update that some client key allows, but that changes nothing. Unless
+ * Sends updates that some client key allows, but that change nothing. Unless
  * the result is POLICY_ALLOWS, adds the cause and the remedy to text.
  */
 enum probe_policy_result probe_policy_test(struct probe_client *client,

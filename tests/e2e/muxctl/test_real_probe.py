@@ -15,7 +15,7 @@ import pytest
 
 from harness.guides.guide import explained
 from harness.host.files import find_program
-from harness.real import FORWARD, HOST
+from harness.real import FORWARD, HOST, REVERSE4
 from harness.real.bind import InlineBind
 from harness.real.bookkeeping import marker
 from harness.real.kea import claim
@@ -464,6 +464,11 @@ DHCP_ONLY = "grant mux subdomain dhcp.{zone} A DHCID;"
     ("grant other zonesub ANY;", {}, 0, "OK: the key .*; warning: updates of"),
     ("grant mux zonesub A PTR;", KEA, 1, "updates of .* DHCID are refused"),
     ("grant mux zonesub A DHCID;", KEA, 0, OK + "$"),
+    ("grant mux zonesub AAAA DHCID;", KEA, 0, OK + "$"),
+    ("grant mux zonesub DHCID;", KEA, 1, "updates of .* A are refused"),
+    ("grant other zonesub ANY;", {**KEA, "names": "*.org"}, 1, "updates of"),
+    (DHCP_ONLY, {**KEA, "names": [f"*.dhcp.{FORWARD}", f"*.wifi.{FORWARD}"]},
+     1, "updates of .*wifi"),
     (DHCP_ONLY, KEA, 1, 'updates of .* narrow the client key\'s "names"'),
     (DHCP_ONLY, {**KEA, "names": f"*.dhcp.{FORWARD}"}, 0, OK + "$"),
     ("grant mux name _acme-challenge.{zone} TXT;",
@@ -481,8 +486,19 @@ def test_probe_tests_the_grants_of_bind_without_sync(rig, grant, settings,
                                              status=status))
 
 
-def test_probe_tests_the_types_of_knot_without_sync(rig):
-    restrict_types(rig.add("knot"), "A", "PTR")
+@pytest.mark.parametrize("kind", ["bind", "knot"])
+def test_probe_tests_the_type_ptr_without_sync(rig, kind):
+    server = rig.add(kind)
+    restrict_types(server, "A", "DHCID")
     daemon = rig.daemon(sync_zones=[], keys=[CLIENT_KEY.config(**KEA)])
-    assert "DHCID are refused" in daemon.ctl("probe", "knot-1", FORWARD,
-                                             status=1)
+    daemon.ctl("probe", server.name, FORWARD)
+    assert "PTR are refused" in daemon.ctl("probe", server.name, REVERSE4,
+                                           status=1)
+
+
+@pytest.mark.parametrize("kind", BASE_CLASSES)
+def test_probe_changes_no_reverse_zone_without_sync(rig, kind):
+    server = rig.add(kind)
+    daemon = rig.daemon(sync_zones=[], keys=[CLIENT_KEY.config(**KEA)])
+    with rig.unchanged(lambda one: one.axfr(REVERSE4)):
+        assert daemon.ctl("probe", server.name, REVERSE4) == OK + "\n"
