@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "lib/dns/reverse.h"
 #include "lib/request/route.h"
 
 static const struct name root = {.len = 1};
@@ -58,6 +59,10 @@ find_doubted(const struct conf *conf, const struct zone_set *names,
 
 		name_remove_label(&parent);
 		vouch_for(names, &parent, doubted);
+		/* Nobody types in-addr.arpa or ip6.arpa by mistake. */
+		if (reverse_is_zone(&names->names[i]) &&
+		    !reverse_is_zone(&parent))
+			doubted[i] = TARGETS_EMPTY;
 	}
 	for (i = 0; i < conf->sync_zones.count; i++)
 		vouch_for(names, &conf->sync_zones.names[i], doubted);
@@ -267,33 +272,85 @@ zone_health_doubted(const struct zone_health_table *table)
 	return doubted;
 }
 
-void
-zone_health_add_evidence(struct zone_health_evidence *evidence,
-    const struct zone_health_table *table, size_t target)
+/* The zones whose updates a target does not get. */
+struct left_out {
+	bool has_any;
+	bool has_bypassed; /* the target would accept those of one */
+};
+
+/* Adds the zones of a table to all, and its reverse zones also to reverse. */
+static void
+find_left_out(const struct zone_health_table *table, size_t target,
+    struct left_out *all, struct left_out *reverse)
 {
 	const struct zone_health *zone;
 
 	for (zone = table->zones; zone < table->zones + table->count; zone++) {
-		if (!zone_health_is_domain(zone)) {
-			evidence->is_left_out |=
-			    !targets_contain(zone->targets, target);
-			evidence->is_bypassed |=
-			    targets_contain(zone->bypassed, target);
-		} else if (targets_contain(zone->doubted & zone->absent,
-			       target)) {
-			evidence->doubted = zone;
-			if (!conf_is_updatable(table->conf, &zone->name))
-				evidence->unusable = zone;
+		bool is_bypassed = targets_contain(zone->bypassed, target);
+
+		if (targets_contain(zone->targets, target) ||
+		    zone_health_is_domain(zone))
+			continue;
+		all->has_any = true;
+		all->has_bypassed |= is_bypassed;
+		if (reverse_is_zone(&zone->name)) {
+			reverse->has_any = true;
+			reverse->has_bypassed |= is_bypassed;
 		}
 	}
 }
 
+/* Returns whether a client has updated a zone below a domain. */
+static bool
+is_in_use(const struct conf *conf,
+    const struct zone_health_table *const *tables, const struct name *domain)
+{
+	size_t worker, i;
+
+	for (worker = 0; worker < conf->workers; worker++) {
+		const struct zone_health_table *table = tables[worker];
+
+		for (i = table->nconfigured; i < table->count; i++) {
+			if (name_is_subdomain(&table->zones[i].name, domain))
+				return true;
+		}
+	}
+	return false;
+}
+
 /* A parent domain whose zones have had no update yet is doubted too. So an
  * entry counts only if no update can match it, or if a zone suffers. */
-const struct zone_health *
-zone_health_find_misspelt(const struct zone_health_evidence *evidence)
+static bool
+is_suspect(const struct conf *conf, const struct zone_health *entry,
+    const struct left_out *zones)
 {
-	if (evidence->is_left_out && evidence->unusable != NULL)
-		return evidence->unusable;
-	return evidence->is_bypassed ? evidence->doubted : NULL;
+	return zones->has_bypassed ||
+	       (zones->has_any && !conf_is_updatable(conf, &entry->name));
+}
+
+const struct zone_health *
+zone_health_find_misspelt(const struct conf *conf,
+    const struct zone_health_table *const *tables, size_t target)
+{
+	struct left_out all = {.has_any = false}, reverse = all;
+	size_t worker, i;
+
+	for (worker = 0; worker < conf->workers; worker++)
+		find_left_out(tables[worker], target, &all, &reverse);
+	for (worker = 0; worker < conf->workers; worker++) {
+		for (i = 0; i < tables[worker]->nconfigured; i++) {
+			const struct zone_health *entry =
+			    &tables[worker]->zones[i];
+
+			if (targets_contain(entry->doubted & entry->absent,
+				target) &&
+			    zone_health_is_domain(entry) &&
+			    is_suspect(conf, entry,
+				reverse_is_zone(&entry->name) ? &reverse
+							      : &all) &&
+			    !is_in_use(conf, tables, &entry->name))
+				return entry;
+		}
+	}
+	return NULL;
 }

@@ -98,20 +98,9 @@ target_set zone_health_failing(const struct zone_health *zone);
 /* Returns the targets with a doubted entry that is not known to be a zone. */
 target_set zone_health_doubted(const struct zone_health_table *table);
 
-/* The evidence that a target's "zones" have a misspelt entry. Start with a
- * zeroed struct, and pass it the tables of all workers. */
-struct zone_health_evidence {
-	const struct zone_health *doubted; /* is no zone on any target */
-	const struct zone_health *unusable; /* the same, and no key covers it */
-	bool is_left_out; /* the target gets no updates of some zone */
-	bool is_bypassed; /* and it would accept those */
-};
-
-/* Adds what a table shows about a target to the evidence. */
-void zone_health_add_evidence(struct zone_health_evidence *evidence,
-    const struct zone_health_table *table, size_t target);
-/* Returns an entry that seems to be misspelt, or NULL. */
-const struct zone_health *
-zone_health_find_misspelt(const struct zone_health_evidence *evidence);
+/* Returns an entry in a target's "zones" that seems to be misspelt, or NULL.
+ * tables has the tables of all conf->workers workers (ddns-mux.conf(5)). */
+const struct zone_health *zone_health_find_misspelt(const struct conf *conf,
+    const struct zone_health_table *const *tables, size_t target);
 
 #endif

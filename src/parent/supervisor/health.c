@@ -12,8 +12,8 @@
 
 #define READ_INTERVAL_US 1000000
 #define MISSPELT_TEXT \
-	"zone not served; correct this entry in the target's \"zones\", or " \
-	"also list a zone below it"
+	"zone not served; correct or remove this entry in the target's " \
+	"\"zones\", or also list a zone below it"
 
 /* Carries health over a reload by name, because target indexes may change. */
 static void
@@ -192,7 +192,7 @@ static void
 count_zones(const struct generation *generation, size_t t,
     struct target_health *target)
 {
-	struct zone_health_evidence evidence = {.doubted = NULL};
+	const struct zone_health_table *tables[CONF_WORKERS_MAX];
 	const struct zone_health *misspelt;
 	size_t worker, i;
 
@@ -202,7 +202,7 @@ count_zones(const struct generation *generation, size_t t,
 		const struct zone_health_table *table =
 		    &generation->children[worker].zones;
 
-		zone_health_add_evidence(&evidence, table, t);
+		tables[worker] = table;
 		for (i = 0; i < table->count; i++) {
 			const struct zone_health *zone = &table->zones[i];
 
@@ -216,7 +216,7 @@ count_zones(const struct generation *generation, size_t t,
 				target->refusal = zone_health_probe(zone, t);
 		}
 	}
-	misspelt = zone_health_find_misspelt(&evidence);
+	misspelt = zone_health_find_misspelt(generation->conf, tables, t);
 	target->is_misspelt = misspelt != NULL && target->nrefused == 0;
 	if (target->is_misspelt) {
 		target->nrefused = 1;

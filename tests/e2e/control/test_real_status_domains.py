@@ -5,7 +5,7 @@ import dns.query
 import pytest
 
 from harness.host import needs
-from harness.real import FORWARD, HOST, REVERSE4
+from harness.real import CHILD, FORWARD, HOST, REVERSE4
 from harness.real.dhcp_site import KEA_GROUP, DhcpSite
 from harness.real.keys import CLIENT_KEY
 from harness.real.kinds import KINDS
@@ -13,7 +13,7 @@ from harness.real.status import output, report, start_with_zones
 from harness.wait import eventually
 
 MISSPELT = "exmaple.org."
-REASON = f"{MISSPELT}: zone not served; correct this entry"
+REASON = f"{MISSPELT}: zone not served; correct or remove this entry"
 
 
 def start(rig, zones_by_server, key_zones=None, **settings):
@@ -76,7 +76,7 @@ def test_parent_domain_is_not_taken_for_a_mistake(rig, kind, workers):
     """The second server has the forward zone too, but as a secondary would."""
     _, server = rig.add("knot"), rig.add(kind)
     server.deny_keys(FORWARD)
-    daemon = start(rig, [FORWARD, "in-addr.arpa"], workers=workers)
+    daemon = start(rig, [FORWARD, ["192.in-addr.arpa", "net"]], workers=workers)
     daemon.wait()
     daemon.ctl("status")
     daemon.update(f"add 100 60 PTR pc.{FORWARD}", zone=REVERSE4)
@@ -84,21 +84,36 @@ def test_parent_domain_is_not_taken_for_a_mistake(rig, kind, workers):
     daemon.ctl("status")
 
 
-def test_unused_parent_domain_is_no_mistake(rig):
-    rig.add("knot")
-    daemon = start(rig, [[FORWARD, "ip6.arpa"]], FORWARD)
+@pytest.mark.parametrize("zones_by_server, key_zones", [
+    ([[FORWARD, "net"]], FORWARD),
+    ([".", ["in-addr.arpa", "ip6.arpa"]], [FORWARD, REVERSE4]),
+    ([FORWARD, ["192.in-addr.arpa", "10.in-addr.arpa"]], None)], ids=str)
+def test_unused_parent_domain_is_no_mistake(rig, zones_by_server, key_zones):
+    for _ in zones_by_server:
+        rig.add("knot")
+    daemon = start(rig, zones_by_server, key_zones)
     daemon.wait()
     daemon.ctl("status")
 
 
-def test_listing_a_zone_below_the_domain_ends_the_alarm(rig):
-    """The second server is left out of the forward zone on purpose."""
+def test_misspelt_reverse_zone_is_named(rig):
+    rig.add("knot")
+    daemon = start(rig, ["192.0.2.in-addr.arpa"], REVERSE4)
+    eventually(lambda: "knot-1: 192.0.2.in-addr.arpa.: zone not" in output(
+        daemon, "status", status=None), True)
+
+
+@pytest.mark.parametrize("workers", [1, 3])
+def test_zone_below_the_domain_ends_the_alarm(rig, workers):
+    """The second server is left out of the reverse zone on purpose."""
     rig.add("knot")
     rig.add("knot")
-    daemon = start(rig, [FORWARD, "in-addr.arpa"])
+    daemon = start(rig, [REVERSE4, "org"], workers=workers)
     eventually(lambda: "also list a zone below it" in output(
         daemon, "status", status=None), True)
-    change_zones(daemon, [FORWARD, ["in-addr.arpa", REVERSE4]])
+    daemon.update("add pc 60 A 192.0.2.100")
+    daemon.wait()
+    change_zones(daemon, [REVERSE4, ["org", CHILD]])
 
 
 @needs.namespaces  # or BIND would query the root servers
