@@ -353,6 +353,15 @@ fail(const char *subject, const char *reason)
 	return HOST_LOOKUP_ERROR;
 }
 
+/* A short name may be a number, because it is completed with a zone. */
+static bool
+parse_host_name(const char *text, struct name *name)
+{
+	if (text[strspn(text, "0123456789")] == '\0')
+		return name_from_text(text, name);
+	return typed_name_parse(text, TYPED_OWNER, name) == TYPED_OK;
+}
+
 /* Returns whether a valid host name looks like a hardware address, as in
  * 02-00-5e-00-53-01 or 0200.5e00.53ab. */
 static bool
@@ -382,8 +391,7 @@ look_up(struct host_lookup *lookup, const char *operand, bool is_json)
 	struct sbuf sentence;
 
 	if (!addr_parse_bare(operand, &host->address) &&
-	    typed_name_parse(operand, TYPED_OWNER, &host->forward.name) !=
-		TYPED_OK)
+	    !parse_host_name(operand, &host->forward.name))
 		return fail(operand, "neither a host name nor an IP address; "
 				     "give e.g. laptop or 192.0.2.100");
 	if (strpbrk(operand, ".:") == NULL && lookup->zones.count == 0)

@@ -288,11 +288,12 @@ parse_bare(struct search *search)
 {
 	char *secret = trim(search->lex.at, CONF_BLANK);
 
-	if (strchr(secret, '\n') != NULL)
+	/* Kea reads one line, and up to version 3.0 only one word. */
+	if (strpbrk(secret, CONF_BLANK) != NULL)
 		return conf_lexer_fail(&search->lex, 0,
-		    "the secret has several lines, and Kea would read only the "
-		    "first; write it on one line");
-	conf_key_file_join(secret);
+		    "Kea would read only the first part of this secret; write "
+		    "it "
+		    "on one line, without spaces");
 	search->out->secret = secret;
 	return true;
 }

@@ -40,22 +40,27 @@ skip_line_comment(struct conf_lexer *lex)
 		   "with Unix line ends");
 }
 
-/* A comment that lacks its end would extend to the end of the next one. Such a
- * comment has a setting, followed by the start of a comment. */
+/* A comment that lacks its end would extend to the end of the next one. It then
+ * has a further line with a value, followed by the start of a comment. */
 static bool
 skip_block_comment(struct conf_lexer *lex)
 {
 	unsigned start = lex->line;
-	bool has_setting = false;
+	bool has_value = false;
 
 	for (lex->at += strlen("/*"); !is_at(lex, "*/"); advance(lex)) {
 		bool is_at_next = is_at(lex, "/*") && !is_at(lex, "/*/") &&
 				  strchr(CONF_BLANK ";,", lex->at[-1]) != NULL;
 
-		if (*lex->at == '\0' || (has_setting && is_at_next))
+		if (*lex->at == '\0')
 			return conf_lexer_fail(lex, start,
 			    "unterminated comment; end it with \"*/\"");
-		has_setting |= *lex->at == '=' || *lex->at == ';';
+		if (has_value && is_at_next)
+			return conf_lexer_fail(lex, start,
+			    "this comment extends over another \"/*\"; end it "
+			    "with \"*/\", or remove the inner \"/*\"");
+		has_value |=
+		    lex->line > start && strchr("=:;\"", *lex->at) != NULL;
 	}
 	lex->at += strlen("*/");
 	return true;

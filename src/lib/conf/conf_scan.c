@@ -62,6 +62,7 @@ check_word(struct scan *scan)
 {
 	char *word = scan->lex.at, *end;
 	size_t len = strspn(word, WORD_CHARS);
+	int base = strncasecmp(word, "0x", 2) == 0 ? 16 : 10;
 
 	scan->follows_string = false;
 	scan->lex.at += len > 0 ? len : 1;
@@ -69,7 +70,7 @@ check_word(struct scan *scan)
 		snprintf(scan->word, sizeof(scan->word), "%.*s", (int)len,
 		    word);
 	if (isdigit((unsigned char)*word) &&
-	    strtoull(word, &end, 0) > UINT32_MAX && *end != 'L')
+	    strtoull(word, &end, base) > INT32_MAX && *end != 'L')
 		return conf_lexer_fail(&scan->lex, scan->lex.line,
 		    "number too large; see ddns-mux.conf(5) for its range");
 	return true;

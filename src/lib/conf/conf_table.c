@@ -14,14 +14,14 @@
 /* A link-local address is ambiguous without its interface (RFC 4007 11). */
 static void
 check_scope(struct conf_ctx *ctx, const config_setting_t *value,
-    const struct addr *addr)
+    const struct addr *addr, const char *example)
 {
 	if (addr->sa.sa_family == AF_INET6 && addr->in6.sin6_scope_id == 0 &&
 	    IN6_IS_ADDR_LINKLOCAL(&addr->in6.sin6_addr))
 		conf_diag_error(ctx, value,
 		    "the link-local address \"%s\" needs its interface, as in "
-		    "fe80::2%%eth0",
-		    config_setting_get_string(value));
+		    "\"%s\"",
+		    config_setting_get_string(value), example);
 }
 
 static void
@@ -46,7 +46,7 @@ read_listener(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 	else
 		conf_diag_error(ctx, value,
 		    "invalid address \"%s\": expected e.g. %s", text, examples);
-	check_scope(ctx, value, field);
+	check_scope(ctx, value, field, "[fe80::1%eth0]:53");
 }
 
 /* Sets host and addr; the field is the whole struct conf_target. */
@@ -68,7 +68,7 @@ read_target_address(struct conf_ctx *ctx, const config_setting_t *value,
 		return;
 	}
 	addr_unmap(&addr);
-	check_scope(ctx, value, &addr);
+	check_scope(ctx, value, &addr, "[fe80::2%eth0]");
 	if (addr_port(&addr) == 0)
 		conf_diag_error(ctx, value, "invalid target port 0");
 	else if (target->host[0] == '\0' && addr_is_wildcard(&addr))
@@ -108,7 +108,7 @@ read_target_source(struct conf_ctx *ctx, const config_setting_t *value,
 		    text);
 	else
 		memcpy(field, &prefix.addr, sizeof(prefix.addr));
-	check_scope(ctx, value, field);
+	check_scope(ctx, value, field, "fe80::1%eth0");
 }
 
 static const char *
@@ -323,7 +323,9 @@ set_default_name(struct conf_ctx *ctx, const config_setting_t *group,
 
 	if (strlen(config_setting_get_string(address)) >= CONF_NAME_MAX)
 		conf_diag_error(ctx, address,
-		    "the address is too long to name the target; set \"name\"");
+		    "the address is too long to name the target (limit %d); "
+		    "set \"name\"",
+		    CONF_NAME_MAX - 1);
 	else
 		read_target_name(ctx, address, target->name);
 }

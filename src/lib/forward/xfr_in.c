@@ -124,7 +124,8 @@ xfr_in_handle_response(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 	struct msg msg;
 
 	if (len > transfer->bytes_left)
-		return fail(transfer, "transfer exceeds the size limit");
+		return fail(transfer,
+		    "transfer exceeds the size limit of 8 GB");
 	transfer->bytes_left -= len;
 	parsed = msg_parse(wire, len, &msg);
 	if (parsed == MSG_SHORT || !matches_query(transfer, &msg))

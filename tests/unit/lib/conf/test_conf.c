@@ -596,7 +596,7 @@ ignores_white_space_in_secrets(void **state)
 	    {IN_FILE, "key:\n - id: kea\n   secret: " HALVES(" ")},
 	    {IN_FILE, "# a\rkey:\r - id: kea\r   secret: " HALVES("") "\r"},
 	    {IN_FILE, "hmac-sha256:kea:" HALVES(" ")},
-	    {IN_FILE, "\n" HALVES(" ") "\r\n\n"},
+	    {IN_FILE, "\n " HALVES("") " \r\n\n"},
 	};
 	char text[1000];
 	struct conf *conf;

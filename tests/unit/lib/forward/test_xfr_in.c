@@ -349,7 +349,8 @@ test_endless_transfer_is_aborted(void **state)
 	deliver(x, wire, write_response("2 " SOA H1_A, wire), &out);
 	for (; x->state == XFR_STARTED; n++)
 		deliver(x, wire, write_response("1 " H2_TXT, wire), &out);
-	assert_string_equal(x->error, "transfer exceeds the size limit");
+	assert_string_equal(x->error,
+	    "transfer exceeds the size limit of 8 GB");
 	assert_true(n >= 50 && n <= 120);
 }
 
