@@ -171,12 +171,15 @@ class KeaDhcp(Server):
         assert self.lease("get", number)["state"] == 0
         self.settle(self)
 
-    def release(self, client, number):
+    def send_release(self, client, number):
         before = self.lease("get", number)
         self.exchange(self.message(
             self.RELEASE, client, packed(self.address(number)),
             client.encode()), has_response=self.FAMILY == 6)
         wait_for(lambda: self.lease("get", number) != before, "not released")
+
+    def release(self, client, number):
+        self.send_release(client, number)
         if self.lease("get", number):  # its records stay until it is reclaimed
             self.expire(number)
         self.settle(self)
