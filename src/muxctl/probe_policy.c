@@ -153,39 +153,50 @@ is_refused(struct test *test, uint16_t type)
 	       (step.rcode == RCODE_REFUSED || step.rcode == RCODE_NOTAUTH);
 }
 
-/* A lease needs its DHCID record, and a PTR record or one kind of address. Any
- * zone can have the PTR records of a classless delegation (RFC 2317 5.2). */
+/*
+ * Returns whether the server refuses each of these types that the key allows,
+ * and there is one. Test only types that servers store as plain records.
+ * Suppose that PowerDNS has NSEC3PARAM as metadata: the prerequisite holds, and
+ * the deletion turns off NSEC3. Test: test_probe_keeps_nsec3_of_powerdns.
+ */
 static bool
-refuses_lease(struct test *test)
+refuses_all(struct test *test, const struct conf_client *key,
+    const uint16_t *types, size_t count)
 {
-	if (is_refused(test, TYPE_DHCID))
-		return true;
-	if (reverse_is_zone(test->zone))
-		return is_refused(test, TYPE_PTR);
-	if (!is_refused(test, TYPE_A) || !is_refused(test, TYPE_AAAA) ||
-	    !is_refused(test, TYPE_PTR))
-		return false;
-	test->rr.type = TYPE_A; /* which most sites need */
-	return true;
+	bool has_default =
+	    key->types.count == 0 || lists_type(key, CONF_TYPES_DEFAULT);
+	bool is_tested = false;
+	size_t i;
+
+	for (i = 0; i < count; i++) {
+		if (!has_default && !lists_type(key, types[i]))
+			continue;
+		if (!is_refused(test, types[i]))
+			return false;
+		is_tested = true;
+	}
+	return is_tested;
 }
 
-/* Tests the records of a lease if the key allows those, and otherwise the first
- * type of data that it lists. */
+#define TYPES(array) array, sizeof(array) / sizeof((array)[0])
+
+/* A lease needs its DHCID record, and a PTR record or one kind of address. Any
+ * zone can have the PTR records of a classless delegation (RFC 2317 5.2). The
+ * message names the last type that was tested. */
 static bool
 refuses_owner(struct test *test, const struct conf_client *key)
 {
-	size_t i;
+	static const uint16_t dhcid[] = {TYPE_DHCID}, reverse[] = {TYPE_PTR};
+	static const uint16_t forward[] = {TYPE_PTR, TYPE_AAAA, TYPE_A};
+	static const uint16_t other[] = {TYPE_TXT, TYPE_PTR, TYPE_AAAA, TYPE_A};
 
-	if (is_for_leases(key) || key->types.count == 0 ||
-	    lists_type(key, CONF_TYPES_DEFAULT))
-		return refuses_lease(test);
-	for (i = 0; i < key->types.count; i++) {
-		uint16_t type = key->types.types[i];
-
-		if (type != TYPE_ANY && type != TYPE_AXFR)
-			return is_refused(test, type);
-	}
-	return false;
+	if (refuses_all(test, key, TYPES(dhcid)))
+		return true;
+	if (!is_for_leases(key))
+		return refuses_all(test, key, TYPES(other));
+	return reverse_is_zone(test->zone)
+		   ? refuses_all(test, key, TYPES(reverse))
+		   : refuses_all(test, key, TYPES(forward));
 }
 
 enum probe_policy_result

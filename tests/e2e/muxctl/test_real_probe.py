@@ -465,6 +465,7 @@ DHCP_ONLY = "grant mux subdomain dhcp.{zone} A DHCID;"
     ("grant mux zonesub A PTR;", KEA, 1, "updates of .* DHCID are refused"),
     ("grant mux zonesub A DHCID;", KEA, 0, OK + "$"),
     ("grant mux zonesub AAAA DHCID;", KEA, 0, OK + "$"),
+    ("grant mux zonesub AAAA DHCID;", {"types": ["A", "DHCID"]}, 1, ".* A are"),
     ("grant mux zonesub DHCID;", KEA, 1, "updates of .* A are refused"),
     ("grant other zonesub ANY;", {**KEA, "names": "*.org"}, 1, "updates of"),
     (DHCP_ONLY, {**KEA, "names": [f"*.dhcp.{FORWARD}", f"*.wifi.{FORWARD}"]},
@@ -502,3 +503,16 @@ def test_probe_changes_no_reverse_zone_without_sync(rig, kind):
     daemon = rig.daemon(sync_zones=[], keys=[CLIENT_KEY.config(**KEA)])
     with rig.unchanged(lambda one: one.axfr(REVERSE4)):
         assert daemon.ctl("probe", server.name, REVERSE4) == OK + "\n"
+
+
+def test_probe_keeps_nsec3_of_powerdns(rig):
+    server = rig.add("signed-pdns")
+    with server.stopped():
+        server.pdnsutil("set-nsec3", FORWARD, "1 0 0 -")
+    daemon = rig.daemon(sync_zones=[], keys=[
+        CLIENT_KEY.config(names=FORWARD, types="NSEC3PARAM")])
+    assert lookup(server.port, FORWARD, "NSEC3PARAM")
+    daemon.ctl("probe", server.name, FORWARD)
+    with server.stopped():  # which empties its cache
+        pass
+    assert lookup(server.port, FORWARD, "NSEC3PARAM")
