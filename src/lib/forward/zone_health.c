@@ -272,84 +272,75 @@ zone_health_doubted(const struct zone_health_table *table)
 	return doubted;
 }
 
-/* The zones whose updates a target does not get. */
-struct left_out {
-	bool has_any;
-	bool has_bypassed; /* the target would accept those of one */
+/* What the zones say about a doubted entry of a target. */
+struct evidence {
+	bool is_in_use; /* a client has updated a zone below it */
+	bool has_candidate; /* it may be a misspelling of some zone */
+	bool is_bypassed; /* the target would accept updates of that zone */
 };
 
-/* Adds the zones of a table to all, and its reverse zones also to reverse. */
-static void
-find_left_out(const struct zone_health_table *table, size_t target,
-    struct left_out *all, struct left_out *reverse)
+/* Returns whether an entry may stand for a zone that the target does not get.
+ * It does not if another target has both, or if only the entry is reverse. */
+static bool
+is_candidate(const struct zone_health *zone, const struct zone_health *entry)
 {
-	const struct zone_health *zone;
-
-	for (zone = table->zones; zone < table->zones + table->count; zone++) {
-		bool is_bypassed = targets_contain(zone->bypassed, target);
-
-		if (targets_contain(zone->targets, target) ||
-		    zone_health_is_domain(zone))
-			continue;
-		all->has_any = true;
-		all->has_bypassed |= is_bypassed;
-		if (reverse_is_zone(&zone->name)) {
-			reverse->has_any = true;
-			reverse->has_bypassed |= is_bypassed;
-		}
-	}
+	return !targets_overlap(zone->targets, entry->doubted) &&
+	       !zone_health_is_domain(zone) &&
+	       (reverse_is_zone(&zone->name) || !reverse_is_zone(&entry->name));
 }
 
-/* Returns whether a client has updated a zone below a domain. */
-static bool
-is_in_use(const struct conf *conf,
-    const struct zone_health_table *const *tables, const struct name *domain)
+static void
+add_evidence(struct evidence *evidence, const struct zone_health_table *table,
+    const struct zone_health *entry, size_t target)
 {
-	size_t worker, i;
+	size_t i;
 
-	for (worker = 0; worker < conf->workers; worker++) {
-		const struct zone_health_table *table = tables[worker];
+	for (i = 0; i < table->count; i++) {
+		const struct zone_health *zone = &table->zones[i];
 
-		for (i = table->nconfigured; i < table->count; i++) {
-			if (name_is_subdomain(&table->zones[i].name, domain))
-				return true;
-		}
+		if (i >= table->nconfigured)
+			evidence->is_in_use |=
+			    name_is_subdomain(&zone->name, &entry->name);
+		if (!is_candidate(zone, entry))
+			continue;
+		evidence->has_candidate = true;
+		evidence->is_bypassed |=
+		    targets_contain(zone->bypassed, target);
 	}
-	return false;
 }
 
 /* A parent domain whose zones have had no update yet is doubted too. So an
  * entry counts only if no update can match it, or if a zone suffers. */
 static bool
-is_suspect(const struct conf *conf, const struct zone_health *entry,
-    const struct left_out *zones)
+is_misspelt(const struct conf *conf,
+    const struct zone_health_table *const *tables,
+    const struct zone_health *entry, size_t target)
 {
-	return zones->has_bypassed ||
-	       (zones->has_any && !conf_is_updatable(conf, &entry->name));
+	struct evidence evidence = {.is_in_use = false};
+	size_t worker;
+
+	if (!targets_contain(entry->doubted & entry->absent, target) ||
+	    !zone_health_is_domain(entry))
+		return false;
+	for (worker = 0; worker < conf->workers; worker++)
+		add_evidence(&evidence, tables[worker], entry, target);
+	if (evidence.is_in_use || !evidence.has_candidate)
+		return false;
+	return evidence.is_bypassed || !conf_is_updatable(conf, &entry->name);
 }
 
 const struct zone_health *
 zone_health_find_misspelt(const struct conf *conf,
     const struct zone_health_table *const *tables, size_t target)
 {
-	struct left_out all = {.has_any = false}, reverse = all;
 	size_t worker, i;
 
-	for (worker = 0; worker < conf->workers; worker++)
-		find_left_out(tables[worker], target, &all, &reverse);
 	for (worker = 0; worker < conf->workers; worker++) {
-		for (i = 0; i < tables[worker]->nconfigured; i++) {
-			const struct zone_health *entry =
-			    &tables[worker]->zones[i];
+		const struct zone_health_table *table = tables[worker];
 
-			if (targets_contain(entry->doubted & entry->absent,
-				target) &&
-			    zone_health_is_domain(entry) &&
-			    is_suspect(conf, entry,
-				reverse_is_zone(&entry->name) ? &reverse
-							      : &all) &&
-			    !is_in_use(conf, tables, &entry->name))
-				return entry;
+		for (i = 0; i < table->nconfigured; i++) {
+			if (is_misspelt(conf, tables, &table->zones[i], target))
+				return &table->zones[i];
 		}
 	}
 	return NULL;

@@ -86,6 +86,7 @@ def test_parent_domain_is_not_taken_for_a_mistake(rig, kind, workers):
 
 @pytest.mark.parametrize("zones_by_server, key_zones", [
     ([[FORWARD, "net"]], FORWARD),
+    ([[REVERSE4, "org"], "org"], None),
     ([".", ["in-addr.arpa", "ip6.arpa"]], [FORWARD, REVERSE4]),
     ([FORWARD, ["192.in-addr.arpa", "10.in-addr.arpa"]], None)], ids=str)
 def test_unused_parent_domain_is_no_mistake(rig, zones_by_server, key_zones):
