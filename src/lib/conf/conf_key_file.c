@@ -83,7 +83,7 @@ conf_key_file_join(char *secret)
 /* Keeps a parsed key if it is the wanted one. Absent parts are NULL. */
 static bool
 add_key(struct search *search, const char *name, const char *algorithm,
-    char *secret)
+    const char *secret)
 {
 	struct name parsed;
 
@@ -99,7 +99,6 @@ add_key(struct search *search, const char *name, const char *algorithm,
 		return conf_lexer_fail(&search->lex, search->lex.line,
 		    search->wanted != NULL ? "duplicate key name"
 					   : "more than one key");
-	conf_key_file_join(secret);
 	search->out->name = name;
 	search->out->algorithm = algorithm;
 	search->out->secret = secret;
@@ -173,8 +172,10 @@ parse_clause(struct search *search)
 		    !expect_punct(lex, ';', "\";\" is missing"))
 			return false;
 	}
+	if (secret.text != NULL)
+		conf_key_file_join(terminate(&secret));
 	return add_key(search, terminate(&name), terminate(&algorithm),
-	    terminate(&secret));
+	    secret.text);
 }
 
 /* Parses key clauses. BIND ends each with a semicolon; dhcpd does not. */

@@ -10,7 +10,7 @@ struct conf_key_file {
 	char text[CONF_KEY_FILE_MAX + 1];
 	const char *name; /* NULL if the file has only a secret */
 	const char *algorithm; /* NULL if the file names none */
-	const char *secret; /* in base64, without white space */
+	const char *secret; /* in base64 */
 };
 
 /*

@@ -41,7 +41,7 @@ skip_line_comment(struct conf_lexer *lex)
 }
 
 /* A comment that lacks its end would extend to the end of the next one. It then
- * has a further line with a value, followed by the start of a comment. */
+ * has a setting or a value, followed by the start of a comment. */
 static bool
 skip_block_comment(struct conf_lexer *lex)
 {
@@ -59,8 +59,7 @@ skip_block_comment(struct conf_lexer *lex)
 			return conf_lexer_fail(lex, start,
 			    "this comment extends over another \"/*\"; end it "
 			    "with \"*/\", or remove the inner \"/*\"");
-		has_value |=
-		    lex->line > start && strchr("=:;\"", *lex->at) != NULL;
+		has_value |= strchr("=;\"", *lex->at) != NULL;
 	}
 	lex->at += strlen("*/");
 	return true;

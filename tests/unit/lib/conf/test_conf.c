@@ -593,9 +593,7 @@ ignores_white_space_in_secrets(void **state)
 	    {"key = \" " HALVES(" ") "\n\"", ""},
 	    {IN_FILE, "key kea { secret \"" HALVES(" ") "\"; };"},
 	    {IN_FILE, "key kea { secret \"" HALVES("\r\n\t") "\"; };"},
-	    {IN_FILE, "key:\n - id: kea\n   secret: " HALVES(" ")},
 	    {IN_FILE, "# a\rkey:\r - id: kea\r   secret: " HALVES("") "\r"},
-	    {IN_FILE, "hmac-sha256:kea:" HALVES(" ")},
 	    {IN_FILE, "\n " HALVES("") " \r\n\n"},
 	};
 	char text[1000];
