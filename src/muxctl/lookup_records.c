@@ -51,9 +51,11 @@ add_line(struct record_lines *set, const struct rr *rr)
 		for (; *c != '\0'; c++)
 			*c = (char)tolower((unsigned char)*c);
 	}
-	if ((c = strdup(text)) != NULL)
-		set->lines[set->count++] = c;
-	return c != NULL;
+	grown[set->count] = strdup(text);
+	if (grown[set->count] == NULL)
+		return false;
+	set->count++;
+	return true;
 }
 
 /* Returns whether a TXT record identifies a client of ISC dhcpd. In its update

@@ -25,6 +25,8 @@ flags = $(DEFS) $(DEFAULT_INCLUDES) $(INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
 gcc/src/lib/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
 # Nor those stored in an array element that a search has found.
 gcc/src/sync/rules/diff.c: off = -Wno-analyzer-malloc-leak
+# Nor those stored at the end of an array that has grown.
+gcc/src/muxctl/lookup_records.c: off = -Wno-analyzer-malloc-leak
 gcc/%:
 	gcc $(flags) -O2 -fanalyzer -Werror $(off) -c -o /dev/null $(top)/$*
 tidy/%:

@@ -39,7 +39,9 @@ conf_text_read(int fd, char *text, size_t max_len)
 static const char *
 read_regular_file(int fd, struct conf_text *out)
 {
+	const char *error;
 	struct stat st;
+	size_t len;
 
 	if (fd == -1 || fstat(fd, &st) == -1)
 		return strerror(errno);
@@ -52,13 +54,12 @@ read_regular_file(int fd, struct conf_text *out)
 	out->text = calloc(1, out->size);
 	if (out->text == NULL)
 		return strerror(errno);
-	return conf_text_read(fd, out->text, (size_t)st.st_size);
-}
-
-static bool
-lacks_newline(const char *text)
-{
-	return *text != '\0' && text[strlen(text) - 1] != '\n';
+	error = conf_text_read(fd, out->text, (size_t)st.st_size);
+	len = strlen(out->text);
+	/* libconfig 1.5 rejects a last comment without a newline. */
+	if (len > 0 && out->text[len - 1] != '\n')
+		out->text[len] = '\n';
+	return error;
 }
 
 const char *
@@ -70,9 +71,6 @@ conf_text_load(int fd, struct conf_text *out)
 	error = read_regular_file(fd, out);
 	if (fd != -1)
 		close(fd);
-	/* libconfig 1.5 rejects a last comment without a newline. */
-	if (error == NULL && lacks_newline(out->text))
-		strlcat(out->text, "\n", out->size);
 	return error;
 }
 

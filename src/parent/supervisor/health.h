@@ -42,6 +42,8 @@ struct target_health {
 	uint64_t since_s;
 	uint64_t outage_s; /* Unix time when the outage began, or 0 */
 	bool has_failed_write; /* in the last check of some zone */
+	bool is_misspelt; /* refusal is about a misspelt entry of "zones" */
+	bool is_refusal_logged;
 	bool is_in_sync; /* in all of its synced zones */
 	/* If is_in_sync: the start of the oldest of the zones' last passes
 	 * (worker/pass/pass.h), or MONO_NEVER if there is no synced zone. */
@@ -49,11 +51,9 @@ struct target_health {
 	struct probe_health report; /* see generation_find_reporter() */
 	size_t nrefused, naccepted; /* zones, by their last check */
 	struct probe_result refusal; /* the check of the first refused zone */
-	bool is_misspelt; /* that is a misspelt entry of its "zones" */
 	/* The status page adds the samples. They are kept here so that they
 	 * follow the target across a reload. */
 	struct history history;
-	bool is_refusal_logged;
 	char name[CONF_NAME_MAX];
 	char lookup_error[RESOLVER_ERROR_SIZE]; /* of its host name, or "" */
 };

@@ -511,8 +511,8 @@ def test_probe_keeps_nsec3_of_powerdns(rig):
         server.pdnsutil("set-nsec3", FORWARD, "1 0 0 -")
     daemon = rig.daemon(sync_zones=[], keys=[
         CLIENT_KEY.config(names=FORWARD, types="NSEC3PARAM")])
-    assert lookup(server.port, FORWARD, "NSEC3PARAM")
+    assert lookup(server.port, FORWARD, "NSEC3PARAM").answer
     daemon.ctl("probe", server.name, FORWARD)
     with server.stopped():  # which empties its cache
         pass
-    assert lookup(server.port, FORWARD, "NSEC3PARAM")
+    assert lookup(server.port, FORWARD, "NSEC3PARAM").answer
