@@ -214,8 +214,8 @@ probe_policy_test(struct probe_client *client, const struct conf *conf,
 			continue;
 		sbuf_addf(text,
 		    "updates of %.300s %s are refused; check its update "
-		    "policy, or "
-		    "narrow the client key's \"names\" and \"types\"",
+		    "policy, or narrow the client key's \"names\" and "
+		    "\"types\"",
 		    name_text(&test.rr.owner, owner),
 		    type_text(test.rr.type, type));
 		return is_for_leases(key) ? POLICY_REFUSES_LEASES
