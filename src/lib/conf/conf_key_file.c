@@ -293,8 +293,7 @@ parse_bare(struct search *search)
 	if (strpbrk(secret, CONF_BLANK) != NULL)
 		return conf_lexer_fail(&search->lex, 0,
 		    "Kea would read only the first part of this secret; write "
-		    "it "
-		    "on one line, without spaces");
+		    "it on one line, without spaces");
 	search->out->secret = secret;
 	return true;
 }
