@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#define LINE_SEPARATOR "\xe2\x80\xa8" /* U+2028 in UTF-8 */
+
 bool
 conf_lexer_fail(struct conf_lexer *lex, unsigned line, const char *message)
 {
@@ -27,17 +29,26 @@ advance(struct conf_lexer *lex)
 		lex->line++;
 }
 
-/* Only a newline ends the comment, so carriage returns alone would make it hide
- * the following lines. */
+/* Only a newline ends the comment. It would hide the text after another line
+ * end, which an editor shows as a line of its own. */
 static bool
 skip_line_comment(struct conf_lexer *lex)
 {
-	lex->at += strcspn(lex->at, "\r\n");
-	lex->at += strspn(lex->at, " \t\r");
-	return *lex->at == '\n' || *lex->at == '\0' ||
-	       conf_lexer_fail(lex, lex->line,
-		   "a carriage return does not end this comment; save the file "
-		   "with Unix line ends");
+	bool seems_ended = false;
+
+	while (*lex->at != '\n' && *lex->at != '\0') {
+		if (is_at(lex, LINE_SEPARATOR)) {
+			seems_ended = true;
+			lex->at += strlen(LINE_SEPARATOR);
+			continue;
+		}
+		if (seems_ended && strchr(CONF_BLANK, *lex->at) == NULL)
+			return conf_lexer_fail(lex, lex->line,
+			    "only a newline ends this comment; save the file "
+			    "with Unix line ends");
+		seems_ended |= *lex->at++ == '\r';
+	}
+	return true;
 }
 
 /* A comment that lacks its end would extend to the end of the next one. It then

@@ -7,52 +7,59 @@
 #include "lib/conf/conf_lexer.h"
 
 #define WORD_CHARS \
-	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_@"
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_"
 #define INCLUDE "@include"
 #define INCLUDE_DEPTH_MAX 10 /* as in libconfig */
 
-/* The state of conf_scan() in one file. */
+/* The state of conf_scan(). An included file continues the text around it. */
 struct scan {
 	struct conf_ctx *ctx;
-	struct conf_lexer lex;
+	struct conf_lexer lex; /* in the current file */
 	unsigned depth; /* of includes */
 	char word[CONF_NAME_MAX]; /* the last one, such as a setting's name */
 	bool follows_string;
 };
 
-static void check_file(struct conf_ctx *ctx, const char *path, char *text,
-    unsigned depth);
+static void check_file(struct scan *scan, const char *path, char *text);
 
-/* Checks the file whose name has len characters. libconfig has read it. */
-static void
-check_include(const struct scan *scan, const char *name, size_t len)
+/* Skips a directive, and checks its file. libconfig has read that. */
+static bool
+check_include(struct scan *scan)
 {
 	char source[PATH_MAX], buf[PATH_MAX];
+	struct conf_lexer outer;
 	struct conf_text text;
-	const char *path;
+	const char *name, *path;
 
-	snprintf(source, sizeof(source), "%.*s", (int)len, name);
+	scan->lex.at += strcspn(scan->lex.at, "\"");
+	if (*scan->lex.at == '\0')
+		return false;
+	name = scan->lex.at + 1;
+	if (!conf_lexer_skip_string(&scan->lex))
+		return false;
+	outer = scan->lex;
+	snprintf(source, sizeof(source), "%.*s", (int)(outer.at - 1 - name),
+	    name);
 	path = conf_diag_path(scan->ctx, source, buf);
-	if (conf_text_load(conf_open(path), &text) == NULL)
-		check_file(scan->ctx, path, text.text, scan->depth + 1);
+	scan->depth++;
+	if (conf_text_load(conf_open(path), &text) == NULL &&
+	    scan->depth <= INCLUDE_DEPTH_MAX)
+		check_file(scan, path, text.text);
 	conf_text_free(&text);
+	scan->depth--;
+	scan->lex = outer;
+	return true;
 }
 
 /* libconfig joins adjacent strings, so a list would lose two of its values. */
 static bool
 check_string(struct scan *scan)
 {
-	const char *start = scan->lex.at + 1;
-
 	if (scan->follows_string && conf_table_is_list(scan->word))
 		return conf_lexer_fail(&scan->lex, scan->lex.line,
 		    "a comma is missing; write a list as [ \"a\", \"b\" ]");
-	if (!conf_lexer_skip_string(&scan->lex))
-		return false;
 	scan->follows_string = true;
-	if (strcmp(scan->word, INCLUDE) == 0 && scan->depth < INCLUDE_DEPTH_MAX)
-		check_include(scan, start, (size_t)(scan->lex.at - 1 - start));
-	return true;
+	return conf_lexer_skip_string(&scan->lex);
 }
 
 /* Skips a word or one other character. libconfig 1.5 reduces a number modulo
@@ -76,24 +83,32 @@ check_word(struct scan *scan)
 	return true;
 }
 
-static void
-check_file(struct conf_ctx *ctx, const char *path, char *text, unsigned depth)
+static bool
+check_token(struct scan *scan)
 {
-	struct scan scan = {
-	    .ctx = ctx, .lex = {.at = text, .line = 1}, .depth = depth};
+	if (strncmp(scan->lex.at, INCLUDE, strlen(INCLUDE)) == 0)
+		return check_include(scan);
+	return *scan->lex.at == '"' ? check_string(scan) : check_word(scan);
+}
+
+static void
+check_file(struct scan *scan, const char *path, char *text)
+{
 	bool ok = true;
 
-	while (ok && conf_lexer_skip_space(&scan.lex) && *scan.lex.at != '\0')
-		ok = *scan.lex.at == '"' ? check_string(&scan)
-					 : check_word(&scan);
-	if (scan.lex.error != NULL)
-		conf_diag_error_at_line(ctx, path, scan.lex.error_line,
-		    scan.lex.error);
+	scan->lex = (struct conf_lexer){.at = text, .line = 1};
+	while (ok && conf_lexer_skip_space(&scan->lex) && *scan->lex.at != '\0')
+		ok = check_token(scan);
+	if (scan->lex.error != NULL)
+		conf_diag_error_at_line(scan->ctx, path, scan->lex.error_line,
+		    scan->lex.error);
 }
 
 bool
 conf_scan(struct conf_ctx *ctx, const struct conf_text *text)
 {
-	check_file(ctx, ctx->file, text->text, 0);
+	struct scan scan = {.ctx = ctx};
+
+	check_file(&scan, ctx->file, text->text);
 	return !ctx->has_error;
 }

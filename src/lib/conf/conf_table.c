@@ -10,6 +10,7 @@
 #define NAME_CHARS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz" \
 	"0123456789._-:[]%"
+#define NO_BREAK_SPACE "\xc2\xa0" /* U+00A0 in UTF-8 */
 
 /* A link-local address is ambiguous without its interface (RFC 4007 11). */
 static void
@@ -261,6 +262,17 @@ source_text(const void *field, char buf[CONF_TEXT_MAX])
 	return prefix_text(field, buf);
 }
 
+static bool
+ends_with_space(const char *text)
+{
+	size_t len = strlen(text), nbsp_len = strlen(NO_BREAK_SPACE);
+
+	if (len >= nbsp_len &&
+	    strcmp(text + len - nbsp_len, NO_BREAK_SPACE) == 0)
+		return true;
+	return len > 0 && isspace((unsigned char)text[len - 1]);
+}
+
 static void
 read_path(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 {
@@ -270,8 +282,7 @@ read_path(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 		conf_diag_error(ctx, value,
 		    "\"%s\" must be an absolute path, not \"%s\"",
 		    config_setting_name(value), text);
-	else if (*text != '\0' &&
-		 isspace((unsigned char)text[strlen(text) - 1]))
+	else if (ends_with_space(text))
 		conf_diag_error(ctx, value,
 		    "\"%s\" ends with white space; remove it",
 		    config_setting_name(value));
