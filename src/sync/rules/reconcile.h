@@ -28,8 +28,13 @@ struct reconcile {
 	size_t nreverted; /* RRsets with a higher version than the source's */
 };
 
-/* Whether a plan deletes so much that its source may be the wrong one. */
-enum reconcile_risk { RISK_NONE, RISK_MASS_DELETION, RISK_EMPTY_ZONE };
+/* Whether a plan removes so much that its source may be the wrong one. */
+enum reconcile_risk {
+	RISK_NONE,
+	RISK_MASS_DELETION,
+	RISK_EMPTY_ZONE,
+	RISK_UNDONE_UPDATE /* the source has missed an update */
+};
 
 /* Raises start_version to the versions that are ahead of now_ms (Unix time).
  * Call it for the command's first comparison only. */

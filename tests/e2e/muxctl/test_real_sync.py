@@ -434,6 +434,23 @@ def test_wrong_source_changes_no_zone(farm, tmp_path, kind, nkept, nlost, text):
     assert all(data(ns1, zone) == data(ns2, zone) for zone in zones)
 
 
+def test_restored_source_undoes_no_update_unless_the_zone_is_named(rig):
+    """Too few names differ for the limits on deletions."""
+    daemon, _, restored = rig.start("knot", "bind")
+    backup = restored.backup()
+    daemon.update("add pc 60 A 192.0.2.100")
+    daemon.wait()
+    daemon.stop()
+    restored.restore(backup)
+    with rig.unchanged():
+        error = muxctl("-f", daemon.file, "sync", "--from", restored.name,
+                       "--yes", status=3).stderr
+    assert "would undo updates that it has missed" in error
+    advice, = re.findall('"ddns-muxctl (.*)"', error)
+    muxctl("-f", daemon.file, *advice.split(), "--yes")
+    assert data(rig.servers[0]) == data(restored)
+
+
 def test_zone_that_is_emptied_after_the_check_is_not_copied(farm, tmp_path):
     file, ns1, ns2, zones = two_zones(farm, tmp_path, "pdns")
     for server in ns1, ns2:
