@@ -9,13 +9,13 @@ bool
 argument_parse_zone(const char *text, struct name *zone)
 {
 	enum typed_name_error error = typed_name_parse(text, TYPED_ZONE, zone);
-	char reason[LOG_LINE_MAX];
+	char reason[LOG_LINE_MAX], advice[TYPED_NAME_ADVICE_MAX];
 
 	if (error == TYPED_OK)
 		return true;
 	snprintf(reason, sizeof(reason), "invalid zone name; %s",
 	    error == TYPED_LIST ? "give one zone, or repeat --zone for each"
-				: typed_name_advice(error));
+				: typed_name_advice(error, text, advice));
 	(void)ctl_client_fail(text, reason);
 	return false;
 }

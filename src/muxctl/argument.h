@@ -5,8 +5,8 @@
 
 #include "lib/dns/name.h"
 
-/* Parses the name of a zone (lib/dns/typed_name.h), and converts it to lower
- * case. Returns false after printing an error. */
+/* Parses the name of a zone, or a network (lib/dns/typed_name.h), and converts
+ * it to lower case. Returns false after printing an error. */
 bool argument_parse_zone(const char *text, struct name *zone);
 
 #endif

@@ -157,12 +157,13 @@ read_name(struct conf_ctx *ctx, const config_setting_t *value,
 {
 	const char *text = config_setting_get_string(value);
 	enum typed_name_error error = typed_name_parse(text, kind, field);
+	char advice[TYPED_NAME_ADVICE_MAX];
 
 	if (error == TYPED_OK)
 		return;
 	field->len = 0;
 	conf_diag_error(ctx, value, "invalid domain name \"%.300s\": %s", text,
-	    typed_name_advice(error));
+	    typed_name_advice(error, text, advice));
 }
 
 static void

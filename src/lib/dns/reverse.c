@@ -6,7 +6,11 @@
 #define NIBBLE_BITS 4
 #define IPV6_NAME_LEN 74 /* 32 labels of one digit, and ip6.arpa */
 #define DECIMAL 10
-#define IPV6_HOST_LABELS 16 /* of a reverse name, below its /64 */
+#define OCTET_BITS 8
+#define IPV4_BITS 32
+#define IPV6_BITS 128
+#define IPV4_SUBNET_BITS 24
+#define IPV6_SUBNET_BITS 64
 
 struct name
 reverse_name(const struct addr *address)
@@ -81,14 +85,28 @@ reverse_is_zone(const struct name *zone)
 	return name_is_subdomain(zone, &v4) || name_is_subdomain(zone, &v6);
 }
 
+unsigned
+reverse_label_bits(const struct addr *address)
+{
+	return address->sa.sa_family == AF_INET6 ? NIBBLE_BITS : OCTET_BITS;
+}
+
+struct name
+reverse_zone(const struct addr *address, unsigned bits)
+{
+	unsigned left =
+	    address->sa.sa_family == AF_INET6 ? IPV6_BITS : IPV4_BITS;
+	struct name name = reverse_name(address);
+
+	for (; left > bits; left -= reverse_label_bits(address))
+		name_remove_label(&name);
+	return name;
+}
+
 struct name
 reverse_network(const struct addr *address)
 {
-	size_t nlabels =
-	    address->sa.sa_family == AF_INET6 ? IPV6_HOST_LABELS : 1;
-	struct name name = reverse_name(address);
-
-	while (nlabels-- > 0)
-		name_remove_label(&name);
-	return name;
+	return reverse_zone(address, address->sa.sa_family == AF_INET6
+					 ? IPV6_SUBNET_BITS
+					 : IPV4_SUBNET_BITS);
 }

@@ -3,13 +3,17 @@
 
 #include <string.h>
 
+#include "lib/base/sbuf.h"
 #include "lib/base/shell.h"
+#include "lib/dns/reverse.h"
 
 #define BLANK " \t\r\n"
 #define DIGITS "0123456789"
 #define PLAIN_CHARS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_/" DIGITS
 #define ASCII_MAX 0x7f
+#define OCTET_BITS 8
+#define IPV4_SMALLEST_ZONE_BITS 24
 
 static bool
 is_among(int c, const char *set)
@@ -77,11 +81,24 @@ check_last_label(struct name name)
 	return strchr(label, '/') != NULL ? TYPED_MALFORMED : TYPED_OK;
 }
 
+static bool
+parse_network(const char *text, struct prefix *network)
+{
+	return strchr(text, '/') != NULL && prefix_parse(text, network);
+}
+
 enum typed_name_error
 typed_name_parse(const char *text, enum typed_name_kind kind, struct name *out)
 {
 	enum typed_name_error error = check_characters(text, kind);
+	struct prefix network;
 
+	if (kind == TYPED_ZONE && parse_network(text, &network)) {
+		*out = reverse_zone(&network.addr, network.bits);
+		return network.bits % reverse_label_bits(&network.addr) == 0
+			   ? TYPED_OK
+			   : TYPED_UNALIGNED;
+	}
 	if (strchr(text, ':') != NULL &&
 	    has_only(text, DIGITS "abcdefABCDEF:./"))
 		return TYPED_NETWORK;
@@ -93,8 +110,60 @@ typed_name_parse(const char *text, enum typed_name_kind kind, struct name *out)
 	return check_last_label(*out);
 }
 
+/* Returns the last address of a network. */
+static struct addr
+find_last_address(struct prefix network)
+{
+	bool is_ipv6 = network.addr.sa.sa_family == AF_INET6;
+	uint8_t *octets = is_ipv6 ? network.addr.in6.sin6_addr.s6_addr
+				  : (uint8_t *)&network.addr.in.sin_addr;
+	size_t len = is_ipv6 ? sizeof(struct in6_addr) : sizeof(struct in_addr);
+	size_t bit;
+
+	for (bit = network.bits; bit < len * OCTET_BITS; bit++)
+		octets[bit / OCTET_BITS] |=
+		    (uint8_t)(0x80u >> bit % OCTET_BITS);
+	return network.addr;
+}
+
+/* Names the zones that cover a network which ends within a label. */
+static const char *
+advise_zones(const char *text, char buf[TYPED_NAME_ADVICE_MAX])
+{
+	char first_text[NAME_TEXT_MAX], last_text[NAME_TEXT_MAX];
+	struct prefix network = {.bits = 0};
+	struct name first, last;
+	struct addr last_address;
+	struct sbuf advice;
+	unsigned step, bits;
+
+	(void)parse_network(text, &network);
+	step = reverse_label_bits(&network.addr);
+	bits = network.bits + step - network.bits % step;
+	sbuf_init(&advice, buf, TYPED_NAME_ADVICE_MAX);
+	if (network.addr.sa.sa_family == AF_INET &&
+	    network.bits > IPV4_SMALLEST_ZONE_BITS) {
+		first = reverse_zone(&network.addr, network.bits);
+		sbuf_addf(&advice,
+		    "this network is part of the zone %s; give that, or the "
+		    "name of a classless zone",
+		    name_text(&first, first_text));
+		return buf;
+	}
+	last_address = find_last_address(network);
+	first = reverse_zone(&network.addr, bits);
+	last = reverse_zone(&last_address, bits);
+	sbuf_addf(&advice,
+	    "this network needs the %u zones from %s to %s; give each, by its "
+	    "name or as a /%u",
+	    1u << (bits - network.bits), name_text(&first, first_text),
+	    name_text(&last, last_text), bits);
+	return buf;
+}
+
 const char *
-typed_name_advice(enum typed_name_error error)
+typed_name_advice(enum typed_name_error error, const char *text,
+    char buf[TYPED_NAME_ADVICE_MAX])
 {
 	static const char *const texts[] = {
 	    [TYPED_OK] = "",
@@ -103,8 +172,8 @@ typed_name_advice(enum typed_name_error error)
 	    [TYPED_SPACE] = "remove the white space around it",
 	    [TYPED_NOT_ASCII] = "use only ASCII; write an international name "
 				"in its form with \"xn--\"",
-	    [TYPED_NETWORK] = "this is a network; give its reverse zone, e.g. "
-			      "2.0.192.in-addr.arpa for 192.0.2.0/24",
+	    [TYPED_NETWORK] = "this is an address; give a name or, for a zone, "
+			      "a network such as 192.0.2.0/24",
 	    [TYPED_WILDCARD_ZONE] = "give the name of a zone without \"*\"",
 	    [TYPED_PARTIAL_WILDCARD] = "\"*\" must be a whole label, as in "
 				       "\"*.example.org\"",
@@ -114,7 +183,8 @@ typed_name_advice(enum typed_name_error error)
 				"characters in a label, and at most 253 in all",
 	};
 
-	return texts[error];
+	return error == TYPED_UNALIGNED ? advise_zones(text, buf)
+					: texts[error];
 }
 
 const char *

@@ -12,7 +12,7 @@
 
 /* What a name is used for. */
 enum typed_name_kind {
-	TYPED_ZONE,
+	TYPED_ZONE, /* may also be a network, for its reverse zone */
 	TYPED_OWNER /* may also have the label "*" */
 };
 
@@ -22,7 +22,8 @@ enum typed_name_error {
 	TYPED_LIST,
 	TYPED_SPACE,
 	TYPED_NOT_ASCII,
-	TYPED_NETWORK,
+	TYPED_NETWORK, /* or an address, in place of a name */
+	TYPED_UNALIGNED, /* a network whose prefix ends within a label */
 	TYPED_WILDCARD_ZONE,
 	TYPED_PARTIAL_WILDCARD,
 	TYPED_CHARACTER,
@@ -31,13 +32,18 @@ enum typed_name_error {
 
 /*
  * Parses presentation format (RFC 1035 5.1) into a lowercase name. Only ASCII
- * letters, digits, "-", "_" and "/" (RFC 2317 4) need no escape. An address or
- * a network is an error. *out is undefined after an error.
+ * letters, digits, "-", "_" and "/" (RFC 2317 4) need no escape. An address is
+ * an error. *out is undefined after an error.
  */
 enum typed_name_error typed_name_parse(const char *text,
     enum typed_name_kind kind, struct name *out);
-/* Returns a static text that says what to write instead. */
-const char *typed_name_advice(enum typed_name_error error);
+
+#define TYPED_NAME_ADVICE_MAX 256
+
+/* Returns what to write instead of a text that has this error, in buf or as a
+ * static string. */
+const char *typed_name_advice(enum typed_name_error error, const char *text,
+    char buf[TYPED_NAME_ADVICE_MAX]);
 
 /* Formats a name with the final dot, and with \DDD for a leading hyphen and for
  * each octet that typed_name_parse() requires to be escaped. Returns buf. */

@@ -31,7 +31,9 @@ test_mistakes_are_told_apart(void **state)
 	    {"b\xc3\xbcro.test", TYPED_NOT_ASCII, TYPED_NOT_ASCII},
 	    {"192.0.2.1", TYPED_NETWORK, TYPED_NETWORK},
 	    {"192.0.2.0/24.", TYPED_NETWORK, TYPED_NETWORK},
-	    {"2001:db8::/32", TYPED_NETWORK, TYPED_NETWORK},
+	    {"2001:db8::/32", TYPED_OK, TYPED_NETWORK},
+	    {"2001:db8::/33", TYPED_UNALIGNED, TYPED_NETWORK},
+	    {"192.0.2.0/33", TYPED_NETWORK, TYPED_NETWORK},
 	    {"'a.org'", TYPED_CHARACTER, TYPED_CHARACTER},
 	    {"a.org:53", TYPED_CHARACTER, TYPED_CHARACTER},
 	    {"a.org\\", TYPED_CHARACTER, TYPED_CHARACTER},
@@ -50,6 +52,44 @@ test_mistakes_are_told_apart(void **state)
 		    rows[i].as_zone);
 		check_row_int(text, typed_name_parse(text, TYPED_OWNER, &name),
 		    rows[i].as_owner);
+	}
+}
+
+static void
+test_networks_give_or_name_their_zones(void **state)
+{
+	static const struct {
+		const char *network, *text;
+	} rows[] = {
+	    {"198.51.100.0/24", "100.51.198.in-addr.arpa."},
+	    {"198.51.100.7/24", "100.51.198.in-addr.arpa."},
+	    {"10.0.0.0/8", "10.in-addr.arpa."},
+	    {"2001:DB8:1::/52", "0.1.0.0.0.8.b.d.0.1.0.0.2.ip6.arpa."},
+	    {"192.0.2.128/25", "this network is part of the zone "
+			       "2.0.192.in-addr.arpa.; give that, or the name "
+			       "of a classless zone"},
+	    {"172.16.0.0/12", "this network needs the 16 zones from "
+			      "16.172.in-addr.arpa. to 31.172.in-addr.arpa.; "
+			      "give each, by its name or as a /16"},
+	    {"2001:db8::/31", "this network needs the 2 zones from "
+			      "8.b.d.0.1.0.0.2.ip6.arpa. to "
+			      "9.b.d.0.1.0.0.2.ip6.arpa.; give each, by its "
+			      "name or as a /32"},
+	};
+	char text[NAME_TEXT_MAX];
+	struct name name;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		enum typed_name_error error =
+		    typed_name_parse(rows[i].network, TYPED_ZONE, &name);
+
+		assert_string_equal(error == TYPED_OK
+					? name_text(&name, text)
+					: typed_name_advice(error,
+					      rows[i].network, text),
+		    rows[i].text);
 	}
 }
 
@@ -104,6 +144,7 @@ main(void)
 {
 	const struct CMUnitTest tests[] = {
 	    cmocka_unit_test(test_mistakes_are_told_apart),
+	    cmocka_unit_test(test_networks_give_or_name_their_zones),
 	    cmocka_unit_test(test_formatted_names_are_accepted),
 	    cmocka_unit_test(test_words_are_literal_for_a_shell),
 	};
