@@ -147,8 +147,9 @@ check_notify() {
 check_zone() {
   if ! quietly pdnsutil get-meta "$1"; then
     object "the zone $1 does not exist here. Unless it is only a parent" \
-        'domain, load a dump of it (MAINTENANCE.md 1.3). If no server has it' \
-        'yet, create it with "pdnsutil create-zone".'
+        "domain, run \"pdnsutil create-zone $(quote "$1") NAME-SERVER\". If" \
+        'resolvers already ask this server for it, load a dump instead' \
+        '(MAINTENANCE.md 1.3).'
     # Without a response from the server, its directory is unknown.
     [ -n "$running" ] || object "$if_elsewhere"
   elif [ -n "$key" ]; then

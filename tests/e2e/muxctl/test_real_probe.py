@@ -39,7 +39,8 @@ OK = "OK: updates are accepted"
 KEY = "unknown key or address; "
 SECRET = "wrong secret; "
 ANY_OF_THREE = "our key is rejected; "
-NOT_SERVED = "zone not served"
+NOT_SERVED = r"zone not served.*\. To add it, .*create.*ddns-muxctl export"
+EXPORT = ".*For the settings that it needs, run .ddns-muxctl export"
 REFUSED = "updates refused; "
 CLOCK = r"clock skew of (\d+) s: the server's clock is {} ours"
 COLUMNS = ["bind", "knot", "pdns"]
@@ -55,7 +56,8 @@ DIAGNOSES = {
     "zone": (NOT_SERVED,) * 3,
     "no-zone-below": (NOT_SERVED,) * 3,
     # Knot treats a key that is in none of the zone's ACLs as unknown.
-    "policy": (REFUSED, KEY + ".*zone's acl", REFUSED),
+    "policy": (REFUSED + EXPORT, KEY + ".*zone's acl" + EXPORT,
+               REFUSED + EXPORT),
 }
 
 
