@@ -97,7 +97,8 @@ choose_key(const struct conf *conf, const struct name *zone)
 	const struct conf_client *key, *chosen = NULL;
 
 	for (key = conf->clients; key < conf->clients + conf->nclients; key++) {
-		if (!zone_set_covers(&key->zones, zone) || !has_name(key, zone))
+		if (conf_is_record_key(key) ||
+		    !zone_set_covers(&key->zones, zone) || !has_name(key, zone))
 			continue;
 		if (is_for_leases(key))
 			return key;

@@ -6,10 +6,9 @@
 #include <unistd.h>
 
 #include "lib/request/audit.h"
+#include "muxctl/login.h"
 
-#define USER_MAX 64 /* bytes, including the NUL */
-
-static char scratch[RDATA_TEXT_MAX], user[USER_MAX];
+static char scratch[RDATA_TEXT_MAX];
 static struct audit audit;
 static size_t nrecords;
 
@@ -23,17 +22,10 @@ emit(void *arg, const char *line)
 void
 sync_audit_open(void)
 {
-	/* Unlike the user ID, the login name is not changed by sudo or su. */
-	const char *login = getlogin();
 	uint64_t id;
 
-	if (login != NULL && login[0] != '\0' &&
-	    strpbrk(login, " \t\n\"=") == NULL)
-		snprintf(user, sizeof(user), "%s", login);
-	else
-		snprintf(user, sizeof(user), "%lu", (unsigned long)getuid());
 	audit = (struct audit){.client = "ddns-muxctl",
-	    .user = user,
+	    .user = login_user(),
 	    .scratch = scratch,
 	    .emit = emit};
 	arc4random_buf(&id, sizeof(id));

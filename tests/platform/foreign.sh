@@ -42,7 +42,7 @@ armv6)
 esac
 
 libraries='libc6-dev libatomic1 libssl-dev libconfig-dev libbsd-dev
-    libcmocka-dev libseccomp-dev libjansson-dev'
+    libcmocka-dev libseccomp-dev libjansson-dev libldns-dev'
 
 # Downloads the libraries, with private apt state to leave the host unchanged.
 fetch()

@@ -47,7 +47,7 @@ check_binaries()
 	assert_eq "libraries of ddns-mux" \
 	    "libbsd libc libconfig libcrypto libseccomp" "$(libraries ddns-mux)"
 	assert_eq "libraries of ddns-muxctl" \
-	    "libbsd libc libconfig libcrypto libjansson" \
+	    "libbsd libc libconfig libcrypto libjansson libldns" \
 	    "$(libraries ddns-muxctl)"
 	# Debian 12's crt1.o lacks the control flow protection mark, so every
 	# program lacks it.  Newer versions also expect ARM's branch protection.

@@ -27,6 +27,7 @@ build	libconfig-dev	pc:libconfig
 build	libbsd-dev	pc:libbsd-overlay
 build	libseccomp-dev	pc:libseccomp
 build	libjansson-dev	pc:jansson
+build	libldns-dev	pc:ldns
 
 demo	bind9-dnsutils	nsupdate
 demo	python3	/usr/bin/python[3]
@@ -48,7 +49,6 @@ python	python3-dnspython	py:dns
 python	python3-pytest	py:pytest
 python	python3-pytest-xdist	py:xdist
 
-core	libldns-dev	pc:ldns
 core	python3-prometheus-client	py:prometheus_client
 core	bind9	named
 core	knot	knotd

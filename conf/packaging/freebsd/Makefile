@@ -12,13 +12,14 @@ LICENSE=	ISCL
 LICENSE_FILE=	${WRKSRC}/COPYING
 
 LIB_DEPENDS=	libconfig.so:devel/libconfig \
-		libjansson.so:devel/jansson
+		libjansson.so:devel/jansson \
+		libldns.so:dns/ldns
 TEST_DEPENDS=	cmocka>0:sysutils/cmocka
 
 USES=		localbase pkgconfig ssl
 GNU_CONFIGURE=	yes
 CONFIGURE_ARGS=	--runstatedir=/var/run --with-user=_ddnsmux \
-		--with-state-dir=/var/db/ddns-mux --with-jansson
+		--with-state-dir=/var/db/ddns-mux --with-jansson --with-ldns
 # cmocka may be installed only after configure has run.
 CONFIGURE_ENV=	CMOCKA_CFLAGS=-I${LOCALBASE}/include \
 		CMOCKA_LIBS="-L${LOCALBASE}/lib -lcmocka"

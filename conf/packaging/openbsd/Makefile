@@ -10,16 +10,18 @@ SITES =		https://ddns-mux.invalid/
 # ISC
 PERMIT_PACKAGE =	Yes
 
-WANTLIB +=	c config crypto jansson pthread
+WANTLIB +=	c config crypto jansson ldns pthread
 
 LIB_DEPENDS =	devel/jansson \
-		devel/libconfig
+		devel/libconfig \
+		net/ldns,-main
 TEST_DEPENDS =	devel/cmocka
 
 SEPARATE_BUILD =	Yes
 CONFIGURE_STYLE =	gnu
 CONFIGURE_ARGS =	--runstatedir=/var/run --with-user=_ddnsmux \
-			--with-state-dir=/var/db/ddns-mux --with-jansson
+			--with-state-dir=/var/db/ddns-mux --with-jansson \
+			--with-ldns
 # cmocka may be installed only after configure has run.
 CONFIGURE_ENV =		CMOCKA_CFLAGS=-I${LOCALBASE}/include \
 			CMOCKA_LIBS="-L${LOCALBASE}/lib -lcmocka"

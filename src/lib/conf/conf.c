@@ -137,12 +137,22 @@ conf_list_zones(const struct conf *conf, struct zone_set *zones)
 }
 
 bool
+conf_is_record_key(const struct conf_client *key)
+{
+	static const struct name name = {
+	    sizeof(CONF_RECORD_KEY) + 1, "\013" CONF_RECORD_KEY};
+
+	return name_eq(&key->tsig.name, &name);
+}
+
+bool
 conf_is_updatable(const struct conf *conf, const struct name *zone)
 {
 	size_t i;
 
 	for (i = 0; i < conf->nclients; i++) {
-		if (zone_set_covers(&conf->clients[i].zones, zone))
+		if (!conf_is_record_key(&conf->clients[i]) &&
+		    zone_set_covers(&conf->clients[i].zones, zone))
 			return true;
 	}
 	return false;
@@ -164,6 +174,8 @@ conf_has_unsynced_zones(const struct conf *conf)
 	for (i = 0; i < conf->nclients; i++) {
 		const struct zone_set *zones = &conf->clients[i].zones;
 
+		if (conf_is_record_key(&conf->clients[i]))
+			continue;
 		if (zones->count == 0)
 			return true; /* it may update every zone */
 		for (k = 0; k < zones->count; k++) {

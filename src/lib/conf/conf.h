@@ -120,6 +120,13 @@ struct conf_client {
 	bool leases_only; /* forward names must be free, or have a DHCID */
 };
 
+/* The name of the client key that is meant for "ddns-muxctl record". */
+#define CONF_RECORD_KEY "ddns-muxctl"
+
+/* Returns whether a key has that name. It says nothing about what the DHCP
+ * server and the other clients need. */
+bool conf_is_record_key(const struct conf_client *key);
+
 /* The "transport" setting of a target. */
 enum conf_transport { TRANSPORT_AUTO, TRANSPORT_TCP, TRANSPORT_UDP };
 
@@ -284,13 +291,15 @@ void conf_diff(const struct conf *old, const struct conf *new,
 /* Sets *zones to the names in sync_zones and in all "zones", except the root.
  * The caller frees zones->names. Returns false if out of memory. */
 bool conf_list_zones(const struct conf *conf, struct zone_set *zones);
-/* Returns whether the "zones" of some client key cover this zone. */
+/* Returns whether the "zones" of some client key, other than CONF_RECORD_KEY,
+ * cover this zone. */
 bool conf_is_updatable(const struct conf *conf, const struct name *zone);
 /* Returns the longest timeout_ms of any target, in microseconds. */
 uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
-/* Returns whether some client key is not limited to a list of synced zones. */
+/* Returns whether some client key, other than CONF_RECORD_KEY, is not limited
+ * to a list of synced zones. */
 bool conf_has_unsynced_zones(const struct conf *conf);
 /*
  * Returns the targets of a zone, or of a name in it: those whose "zones" have

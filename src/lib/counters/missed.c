@@ -84,6 +84,23 @@ compact(struct missed_list *list)
 	list->count = nkept;
 }
 
+bool
+missed_contains(const struct missed_list *list, const char *target,
+    const struct name *zone)
+{
+	size_t i;
+
+	for (i = 0; i < list->count; i++) {
+		const struct missed_entry *entry = &list->entries[i];
+
+		if (strcasecmp(entry->target, target) == 0 &&
+		    (name_eq(&entry->updates.zone, zone) ||
+			name_is_root(&entry->updates.zone)))
+			return true;
+	}
+	return false;
+}
+
 void
 missed_settle(struct missed_list *list, const struct name *zone,
     uint64_t start_us)

@@ -41,6 +41,10 @@ void missed_add(struct missed_list *list, const char *target,
 /* Returns the sum of all zones of the target with this name. */
 struct missed_updates missed_sum(const struct missed_list *list,
     const char *target);
+/* Returns whether the target with this name may have missed an update of a
+ * zone. */
+bool missed_contains(const struct missed_list *list, const char *target,
+    const struct name *zone);
 /* Removes the entries of a zone that a comparison has found equal. It began at
  * start_us (mono_us), so the entries with a later update stay. */
 void missed_settle(struct missed_list *list, const struct name *zone,

@@ -7,12 +7,13 @@
 
 /* How well a key fits Kea's updates of a zone, from worst to best. */
 enum kea_key_fit {
-	KEY_UNFIT, /* it cannot update a DHCID record there */
+	KEY_UNFIT, /* it cannot update a DHCID there, or is CONF_RECORD_KEY */
 	KEY_GENERAL, /* it has the default types */
 	KEY_FOR_LEASES /* it has leases_only, or lists the type DHCID */
 };
 
-/* Returns the best fit of any client key for a zone. */
+/* Returns the best fit of any client key for a zone, or for any zone if that
+ * is NULL. */
 enum kea_key_fit kea_key_best_fit(const struct conf *conf,
     const struct name *zone);
 /*
@@ -23,5 +24,8 @@ enum kea_key_fit kea_key_best_fit(const struct conf *conf,
 const struct conf_client *kea_key_next(const struct conf *conf,
     const struct name *zone, const struct name *owner,
     const struct conf_client *last);
+/* Returns the key with the best fit for any zone, or NULL if there are several.
+ * It is never CONF_RECORD_KEY. */
+const struct conf_client *kea_key_find_sole(const struct conf *conf);
 
 #endif

@@ -3,25 +3,15 @@
 
 #include <stdlib.h>
 
-#include "lib/base/mono.h"
 #include "lib/dns/text.h"
-#include "lib/net/sock.h"
-#include "lib/os/endpoint.h"
+#include "muxctl/client/daemon_update.h"
 #include "muxctl/leases/kea_key.h"
 #include "muxctl/leases/repair_log.h"
 #include "muxctl/leases/stale.h"
 
-/* One update, and where it is sent. */
-struct update {
-	const struct conf_client *key;
-	struct addr listener;
-	struct builder builder;
-	uint8_t request[DNS_MSG_MAX], wire[DNS_MSG_MAX];
-};
-
 struct removal {
 	struct survey *survey;
-	struct update update;
+	struct daemon_update update;
 	struct lease_list leases; /* of one address */
 	const struct finding *failed; /* the last one not deleted, or NULL */
 	bool is_silent[]; /* by zone: a deletion got no response */
@@ -30,21 +20,14 @@ struct removal {
 /* Selects Kea's key for a name, and its listener. Returns an error, or NULL. */
 static const char *
 select_key(const struct conf *conf, const struct name *zone,
-    const struct name *owner, struct update *update)
+    const struct name *owner, struct daemon_update *update)
 {
-	const struct conf_client *key = NULL;
-	struct addr listener, source;
+	const struct conf_client *key = NULL, *first = NULL;
 	size_t count = 0;
 
 	while ((key = kea_key_next(conf, zone, owner, key)) != NULL) {
-		bool is_usable = endpoint_find_listener(conf, key, &listener) &&
-				 endpoint_find_source(&listener, &source) &&
-				 prefix_set_covers(&key->sources, &source);
-
-		if (is_usable && count++ == 0) {
-			update->key = key;
-			update->listener = listener;
-		}
+		if (daemon_update_use_key(update, conf, key) && count++ == 0)
+			first = key;
 	}
 	if (count == 0)
 		return "not deleted: no key for leases allows this host; check "
@@ -52,13 +35,14 @@ select_key(const struct conf *conf, const struct name *zone,
 	if (count > 1 && kea_key_best_fit(conf, zone) == KEY_GENERAL)
 		return "not deleted: several keys may be Kea's; give its key "
 		       "types = [ \"default\", \"DHCID\" ]";
+	(void)daemon_update_use_key(update, conf, first);
 	return NULL;
 }
 
 /* Writes an update that deletes one record, if its RRset and the DHCID are
  * unchanged. A DHCID is deleted only after the lease's other records. */
 static void
-write_update(struct update *update, const struct name *zone,
+write_update(struct daemon_update *update, const struct name *zone,
     const struct finding *finding)
 {
 	static const uint16_t types[] = {TYPE_A, TYPE_AAAA, TYPE_PTR};
@@ -67,7 +51,7 @@ write_update(struct update *update, const struct name *zone,
 	struct builder *builder = &update->builder;
 	size_t i;
 
-	builder_init(builder, update->request, OPCODE_UPDATE, zone, TYPE_SOA);
+	daemon_update_begin(update, zone);
 	dhcid.type = TYPE_DHCID;
 	rd_init(&dhcid.rdata, finding->dhcid.rdata, LEASE_DHCID_LEN);
 	builder_add(builder, MSG_PREREQ, &dhcid);
@@ -89,50 +73,13 @@ write_update(struct update *update, const struct name *zone,
 	builder_add(builder, MSG_UPDATE, &record);
 }
 
-/* Signs and sends the update, and waits for its response. Does not retry, since
- * the host may have returned by then. */
-static void
-exchange(struct update *update, int fd, struct hmac *hmac, uint64_t timeout_us,
-    struct forward_response *response)
-{
-	struct forward_state sent = {
-	    .id = (uint16_t)arc4random(), .time_signed = wall_s()};
-	struct request request;
-	struct forward_context expected = {
-	    &request, &update->key->tsig, hmac, &sent, sent.time_signed};
-	struct pollfd pfd = {.fd = fd, .events = POLLIN};
-	ssize_t received;
-	size_t len;
-
-	if (!metadata_end_request(&update->builder, &request))
-		return;
-	len = forward_write(&request, expected.tsig, hmac, &sent, update->wire);
-	if (len == 0 || sock_send(fd, update->wire, len) == -1)
-		return;
-	sock_poll(&pfd, 1, mono_us() + timeout_us);
-	received = sock_receive(fd, update->wire, sizeof(update->wire));
-	if (received > 0)
-		forward_check_response(&expected, update->wire,
-		    (size_t)received, response);
-}
-
-/* Uses UDP, as Kea does, because the daemon need not listen on TCP. */
+/* Does not retry, since the host may have returned by then. */
 static struct forward_response
-send_update(const struct conf *conf, struct update *update)
+send_update(const struct conf *conf, struct daemon_update *update)
 {
-	struct forward_response response = {.kind = FORWARD_NO_RESPONSE};
-	uint64_t timeout_us = conf_max_timeout_us(conf) +
-			      UINT64_C(1000) * conf->client_deadline_ms;
-	int fd = sock_connect_udp(&update->listener, NULL);
-	struct hmac *hmac;
-
-	if (fd == -1)
-		return response;
-	if (conf_tsig_hmac(&update->key->tsig, &hmac))
-		exchange(update, fd, hmac, timeout_us, &response);
-	hmac_free(hmac);
-	sock_close(fd);
-	return response;
+	return daemon_update_send(update,
+	    conf_max_timeout_us(conf) +
+		UINT64_C(1000) * conf->client_deadline_ms);
 }
 
 /* Deletes one record. Returns false if the update has failed. */

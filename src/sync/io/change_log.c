@@ -47,13 +47,10 @@ wait_for_reader(const struct session *session)
 	}
 }
 
-/* Logs a record in zone-file syntax, a long one in several lines. */
-static void
-log_removed(struct change_log *log, size_t target, const struct rr *rr,
-    bool is_certain)
+void
+change_log_text(struct change_log *log, const char *subject, const char *event,
+    const struct rr *rr)
 {
-	const char *event = is_certain ? "removed" : "possibly removed";
-	const struct session *session = log->session;
 	char buf[LOG_LINE_MAX], zone[NAME_TEXT_MAX];
 	struct sbuf text, line;
 	const char *c;
@@ -63,22 +60,35 @@ log_removed(struct change_log *log, size_t target, const struct rr *rr,
 	rr_add_text(&text, rr);
 	for (c = text.text; *c != '\0'; event = "continued") {
 		sbuf_init(&line, buf, sizeof(buf));
-		sbuf_addf(&line, "zone %.200s: target %s: %s: ",
-		    name_text(session->zone, zone),
-		    session->conf->targets[target].name, event);
+		sbuf_addf(&line, "zone %.200s: %s: %s: ",
+		    name_text(log->session->zone, zone), subject, event);
 		end = line.len + LOG_PART_LEN;
-		for (; *c != '\0' && line.len < end; c++) {
+		while (*c != '\0' && line.len < end) {
 			/*
 			 * Escape "=", so that no record can forge an audit
 			 * line. A DHCID must remain valid base64.
 			 */
-			if (*c == '=' && rr->type != TYPE_DHCID)
+			if (*c == '=' && rr->type != TYPE_DHCID) {
 				sbuf_add(&line, "\\061");
-			else
-				sbuf_add_len(&line, c, 1);
+				c++;
+			} else {
+				c = text_add_inert(&line, c);
+			}
 		}
 		log_record(line.text);
 	}
+}
+
+static void
+log_removed(struct change_log *log, size_t target, const struct rr *rr,
+    bool is_certain)
+{
+	char subject[sizeof("target ") + CONF_NAME_MAX];
+
+	snprintf(subject, sizeof(subject), "target %s",
+	    log->session->conf->targets[target].name);
+	change_log_text(log, subject,
+	    is_certain ? "removed" : "possibly removed", rr);
 }
 
 static void

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * Logs the records that a pass (worker/pass/pass.h) changes: each removed
+ * Logs the records that a pass (worker/pass/pass.h) or "ddns-muxctl record"
+ * changes: each removed
  * record in zone-file syntax, and with audit_log each change as in ddns-mux(8).
  * Ownership: the pass. Threads: the sync thread; calls may wait for the log.
  */
@@ -21,6 +22,10 @@ struct change_log {
 bool change_log_init(struct change_log *log, const struct session *session);
 /* Frees what log points to. Accepts a log that is zeroed, but not prepared. */
 void change_log_free(struct change_log *log);
+/* Logs "zone ZONE: SUBJECT: EVENT: RECORD", with the record in zone-file
+ * syntax. A long one goes on in lines with the event "continued". */
+void change_log_text(struct change_log *log, const char *subject,
+    const char *event, const struct rr *rr);
 /*
  * Logs a record that was added to a target, or else removed from it. A removal
  * is always logged, in zone-file syntax (RFC 1035 5.1). With audit_log, either

@@ -9,7 +9,7 @@
 #define METADATA_TTL 1
 #define MARKER_PREFIX "ddns-mux1"
 #define MARKER_EDITS " edits"
-#define MARKER_SIZE 128 /* bytes for the RDATA and a NUL */
+#define DUMP_NONCE 1
 #define WRITE_TEST_VERSION 2 /* the lowest ordinary version */
 
 static const char digits[] = "0123456789abcdefghijklmnopqrstuv";
@@ -89,13 +89,14 @@ encode_stamp(const struct stamp *stamp, struct name *rdata)
 
 /* Returns the length of the RDATA. */
 static size_t
-encode_marker(const struct marker *marker, uint8_t rdata[MARKER_SIZE])
+encode_marker(const struct marker *marker, uint8_t rdata[METADATA_MARKER_SIZE])
 {
-	rdata[0] = (uint8_t)snprintf((char *)rdata + 1, MARKER_SIZE - 1,
-	    MARKER_PREFIX " %016" PRIx64 " %016" PRIx64 " %016" PRIx64
-			  " %016" PRIx64 "%s",
-	    marker->lineage, marker->synced, marker->purged, marker->nonce,
-	    marker->has_edit_right ? MARKER_EDITS : "");
+	rdata[0] =
+	    (uint8_t)snprintf((char *)rdata + 1, METADATA_MARKER_SIZE - 1,
+		MARKER_PREFIX " %016" PRIx64 " %016" PRIx64 " %016" PRIx64
+			      " %016" PRIx64 "%s",
+		marker->lineage, marker->synced, marker->purged, marker->nonce,
+		marker->has_edit_right ? MARKER_EDITS : "");
 	return 1u + rdata[0];
 }
 
@@ -145,7 +146,7 @@ metadata_parse_marker(struct rd rdata, struct marker *marker)
 {
 	size_t len = rdata.end - rdata.pos;
 	const uint8_t *data = rd_bytes(&rdata, len);
-	uint8_t encoded[MARKER_SIZE];
+	uint8_t encoded[METADATA_MARKER_SIZE];
 	struct rd reader;
 
 	if (data == NULL)
@@ -161,6 +162,19 @@ metadata_parse_marker(struct rd rdata, struct marker *marker)
 	       memcmp(data, encoded, len) == 0 && marker_exists(marker) &&
 	       marker->synced <= VERSION_MAX && marker->purged <= VERSION_MAX &&
 	       marker->nonce <= VERSION_MAX;
+}
+
+struct rd
+metadata_for_dump(struct rd rdata, uint8_t buf[METADATA_MARKER_SIZE])
+{
+	struct marker marker;
+
+	if (!metadata_parse_marker(rdata, &marker) || !marker.has_edit_right)
+		return rdata;
+	marker.has_edit_right = false;
+	marker.nonce = DUMP_NONCE;
+	rd_init(&rdata, buf, encode_marker(&marker, buf));
+	return rdata;
 }
 
 /* Without RDATA: "RRset does not exist" (RFC 2136 2.4.3), or "delete an RRset"
@@ -196,7 +210,7 @@ metadata_add_marker(struct builder *builder, enum msg_section section,
     const struct name *zone, const struct marker *marker)
 {
 	struct name owner = metadata_owner(zone, NULL);
-	uint8_t rdata[MARKER_SIZE];
+	uint8_t rdata[METADATA_MARKER_SIZE];
 
 	/* Delete the old marker, which a TXT record does not replace. */
 	if (section == MSG_UPDATE || !marker_exists(marker))
@@ -213,7 +227,7 @@ metadata_add_marker_deletion(struct builder *builder, const struct name *zone,
 	struct rr rr = {.owner = metadata_owner(zone, NULL),
 	    .type = TYPE_TXT,
 	    .class = CLASS_NONE};
-	uint8_t rdata[MARKER_SIZE];
+	uint8_t rdata[METADATA_MARKER_SIZE];
 
 	rd_init(&rr.rdata, rdata, encode_marker(marker, rdata));
 	builder_add(builder, MSG_UPDATE, &rr);

@@ -41,6 +41,12 @@ bool metadata_parse_stamp(struct rd rdata, struct stamp *stamp);
  * malformed, has no lineage, or a version or the nonce exceeds VERSION_MAX. */
 bool metadata_parse_marker(struct rd rdata, struct marker *marker);
 
+#define METADATA_MARKER_SIZE 128 /* bytes for a marker's RDATA and a NUL */
+
+/* Returns the RDATA that a dump has for a marker. If that has the right to
+ * edit, it is in buf, with a nonce instead (doc/design/SYNC.md 2, rule 8). */
+struct rd metadata_for_dump(struct rd rdata, uint8_t buf[METADATA_MARKER_SIZE]);
+
 /*
  * Adds a stamp to an UPDATE. In MSG_PREREQ it is a guard: the target must have
  * exactly this stamp (RFC 2136 2.4.2). An empty stamp requires absence (2.4.3),

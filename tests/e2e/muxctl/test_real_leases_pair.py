@@ -92,7 +92,7 @@ def test_standby_that_is_cut_off_deletes_nothing(dhcp):
     dhcp.run(status=2)
     wait_ha(standby, "hot-standby")
 
-    # The standby never returns (doc/LEASES.md 5).
+    # The standby never returns (doc/LEASES.md 4).
     standby.stop()
     dhcp.keas = [primary]
     with dhcp.outage():

@@ -25,8 +25,8 @@ START_LIMIT = STOP_LIMIT = 2 * TIMEOUT_S
 # For a command that fills its memory, which is slow under ThreadSanitizer.
 FLOOD_LIMIT_S = 8 * TIMEOUT_S
 CTL_POLL_S = 0.05
-COMMANDS_WITHOUT_SOCKET = {"compare", "export", "leases", "lookup", "probe",
-                           "sync", "unmark"}
+COMMANDS_WITHOUT_SOCKET = {"compare", "dump", "export", "leases", "lookup",
+                           "probe", "record", "sync", "unmark"}
 
 # Tests use the default limits of ddns-mux, unless they need one of these.
 # A timeout longer than any test waits, for a test that holds a request at the

@@ -24,7 +24,7 @@ def rights_of_init():
     unit test compares this file with the output of "ddns-muxctl init"."""
     text = (ROOT / "tests/unit/muxctl/expected/init").read_text()
     return {name: json.loads(value) for name, value in re.findall(
-        r"(types|leases_only) = (.*);", text)}
+        r"(types|leases_only) = (.*);", text.partition("},")[0])}
 
 
 KEY, CLIENT_KEY = random_key("mux."), random_key("client.")

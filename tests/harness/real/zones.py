@@ -35,6 +35,28 @@ branch DS 1 13 2 {"ab" * 32}
 ns.branch A 192.0.2.54
 occluded.branch TXT "hidden"
 """
+# (name, type, data) for the types that operators use, with awkward data.
+EVERY_TYPE = [
+    ("t-a", "A", "192.0.2.9"),
+    ("t-aaaa", "AAAA", "2001:db8::9"),
+    ("t-cname", "CNAME", "www"),
+    ("t-ptr", "PTR", "www.example.net."),
+    ("t-mx", "MX", "10 mail"),
+    ("t-null-mx", "MX", "0 ."),
+    ("t-spf", "TXT", '"v=spf1 mx -all"'),
+    ("t-dkim", "TXT", f'"v=DKIM1; k=rsa; p={"k" * 200}" "{"e" * 255}"'),
+    ("t-octets", "TXT", r'"caf\195\169 (it\039s) \036HOME"'),
+    ("_t._tcp", "SRV", "0 5 389 www.example.org."),
+    ("t-caa", "CAA", '0 issue "ca.example.net; account=1"'),
+    ("t-no-caa", "CAA", '128 issuewild ";"'),
+    ("_443._tcp.t", "TLSA", f"3 1 1 {'ab' * 32}"),
+    ("t-sshfp", "SSHFP", f"4 2 {'cd' * 32}"),
+    ("t-https", "HTTPS", '1 . alpn="h2,h3" no-default-alpn port=8443 '
+     'ipv4hint=192.0.2.1 ech=AEX+DQ== ipv6hint=2001:db8::1 mandatory=port'),
+    ("t-alias", "HTTPS", "0 cdn.example.net."),
+    ("_dns.t", "SVCB", "1 doh.example.net. alpn=h2 key7=/dns-query{?dns}"),
+    ("t-ns", "NS", "ns.example.net."),
+]
 CHILD_STATIC = "ns A 192.0.2.153\nbench A 192.0.2.154\n"
 
 

@@ -1,0 +1,366 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/record/change.h"
+
+#include "lib/conf/conf.h"
+#include "lib/dns/rdata.h"
+
+static bool
+is_at_apex(const struct change *change)
+{
+	return name_eq(&change->rr.owner, &change->zone);
+}
+
+static bool
+is_adding(const struct change *change, uint16_t type)
+{
+	return change->verb != CHANGE_DELETE && change->rr.type == type;
+}
+
+bool
+change_is_apex_ns(const struct change *change)
+{
+	return change->rr.type == TYPE_NS && is_at_apex(change);
+}
+
+bool
+change_makes_static(const struct change *change)
+{
+	return is_adding(change, TYPE_A) || is_adding(change, TYPE_AAAA) ||
+	       is_adding(change, TYPE_PTR);
+}
+
+static bool
+is_delegation_type(uint16_t type)
+{
+	return type == TYPE_NS || type == TYPE_DS;
+}
+
+bool
+change_depends_on(const struct change *change, uint16_t type)
+{
+	if (rdata_is_server_generated(type))
+		return false;
+	if (change->rr.type == TYPE_ANY || is_adding(change, TYPE_CNAME))
+		return true;
+	return type == change->rr.type || type == TYPE_CNAME ||
+	       type == TYPE_DHCID ||
+	       (is_delegation_type(type) &&
+		   is_delegation_type(change->rr.type));
+}
+
+/* The plan */
+
+void
+change_choose_ttl(struct change *change, const struct node *node,
+    size_t preferred)
+{
+	const struct node_record *record;
+
+	if (change->has_ttl)
+		return;
+	change->rr.ttl = CHANGE_TTL_DEFAULT_S;
+	NODE_FOREACH (record, node) {
+		if (record->type != change->rr.type ||
+		    targets_is_empty(record->targets))
+			continue;
+		change->rr.ttl = record->ttl;
+		if (targets_contain(record->targets, preferred))
+			return;
+	}
+}
+
+/* Returns whether a record stays as it is, or is the one that is added. */
+static bool
+is_kept(const struct change *change, const struct node_record *record)
+{
+	if (record->type == TYPE_DHCID && change_makes_static(change))
+		return false;
+	if (record->type != change->rr.type)
+		return change->rr.type != TYPE_ANY;
+	if (change->verb == CHANGE_DELETE)
+		return change->has_data && !node_matches(record, &change->rr);
+	return change->verb == CHANGE_ADD && record->ttl == change->rr.ttl;
+}
+
+/* Gives the RRset the TTL of an added record, as servers do (RFC 2181 5.2). */
+static bool
+plan_new_ttl(const struct change *change, struct node *node)
+{
+	size_t i;
+
+	/* node_add() inserts after the RRset, which thus does not move. */
+	for (i = 0; i < node->count; i++) {
+		const struct node_record *old = &node->records[i];
+		struct rr rr = node_rr(old, &change->rr.owner);
+		struct node_record *renewed;
+
+		if (old->type != change->rr.type || old->ttl == change->rr.ttl)
+			continue;
+		rr.ttl = change->rr.ttl;
+		renewed = node_add(node, &rr);
+		if (renewed == NULL)
+			return false;
+		renewed->wanted |= old->targets;
+	}
+	return true;
+}
+
+bool
+change_plan(const struct change *change, struct node *node)
+{
+	struct node_record *record;
+
+	NODE_FOREACH (record, node)
+		record->wanted =
+		    is_kept(change, record) ? record->targets : TARGETS_EMPTY;
+	if (change->verb == CHANGE_DELETE)
+		return true;
+	if (change->verb == CHANGE_ADD && !plan_new_ttl(change, node))
+		return false;
+	record = node_add(node, &change->rr);
+	if (record == NULL)
+		return false;
+	record->wanted = node->copies;
+	return true;
+}
+
+target_set
+change_find_affected(const struct node *node)
+{
+	target_set affected = TARGETS_EMPTY;
+	const struct node_record *record;
+
+	NODE_FOREACH (record, node)
+		affected |= record->targets ^ record->wanted;
+	return affected;
+}
+
+/* Refusals */
+
+const char *
+change_check(const struct change *change)
+{
+	if (conf_is_metadata_of(&change->zone, &change->rr.owner))
+		return "the names at and below _ddns-mux are bookkeeping "
+		       "records; leave them alone";
+	if (rdata_is_server_generated(change->rr.type))
+		return "each name server has its own SOA and DNSSEC records; "
+		       "change them there";
+	if (is_at_apex(change) && change->rr.type == TYPE_ANY)
+		return "this is the name of the zone; give the type to delete";
+	if (is_at_apex(change) && is_adding(change, TYPE_CNAME))
+		return "the name of a zone cannot be an alias; give it an "
+		       "address instead";
+	return NULL;
+}
+
+/* Returns the number of a target's records of a type after the change. TYPE_ANY
+ * counts all. */
+static size_t
+count_wanted(const struct node *node, size_t target, uint16_t type)
+{
+	const struct node_record *record;
+	size_t count = 0;
+
+	NODE_FOREACH (record, node) {
+		if (record->type == type || type == TYPE_ANY)
+			count += targets_contain(record->wanted, target);
+	}
+	return count;
+}
+
+static const char *
+check_addition(const struct change *change, const struct node *node, size_t t)
+{
+	size_t naliases = count_wanted(node, t, TYPE_CNAME);
+
+	if (naliases > 0 && change->rr.type != TYPE_CNAME)
+		return "the name is an alias; delete its CNAME record first, "
+		       "or change the name to which that points";
+	if (naliases > 1)
+		return "the name has another CNAME record; use \"record "
+		       "replace\"";
+	if (naliases > 0 && count_wanted(node, t, TYPE_ANY) > naliases)
+		return "a CNAME record cannot be beside other records; delete "
+		       "the name first";
+	if (change->rr.type == TYPE_DS && count_wanted(node, t, TYPE_NS) == 0)
+		return "a DS record needs a delegation; add its NS records "
+		       "first";
+	return NULL;
+}
+
+static const char *
+check_deletion(const struct change *change, const struct node *node, size_t t)
+{
+	if (change->rr.type != TYPE_NS || count_wanted(node, t, TYPE_NS) > 0)
+		return NULL;
+	if (is_at_apex(change))
+		return "a zone needs an NS record; add another one first";
+	/* BIND would delete it too, and the other servers would not. */
+	if (count_wanted(node, t, TYPE_DS) > 0)
+		return "the delegation has a DS record; delete that first";
+	return NULL;
+}
+
+const char *
+change_check_plan(const struct change *change, const struct node *node)
+{
+	const char *error = NULL;
+	size_t t;
+
+	TARGETS_FOREACH (t, node->copies) {
+		error = change->verb == CHANGE_DELETE
+			    ? check_deletion(change, node, t)
+			    : check_addition(change, node, t);
+		if (error != NULL)
+			break;
+	}
+	return error;
+}
+
+/* The message */
+
+/* Adds a record without RDATA, which stands for an RRset or the whole name. */
+static void
+add_empty(const struct change *change, enum msg_section section, uint16_t type,
+    struct builder *builder)
+{
+	struct rr rr = {.owner = change->rr.owner,
+	    .type = type,
+	    .class = section == MSG_PREREQ ? CLASS_NONE : CLASS_ANY};
+
+	builder_add(builder, section, &rr);
+}
+
+/* Requires an RRset as it was read, or all RRsets for TYPE_ANY. */
+static void
+add_guard(const struct change *change, const struct node *node, uint16_t type,
+    struct builder *builder)
+{
+	const struct node_record *record;
+
+	if (targets_is_empty(node_having(node, type)))
+		add_empty(change, MSG_PREREQ, type, builder);
+	NODE_FOREACH (record, node) {
+		struct rr rr = node_rr(record, &change->rr.owner);
+
+		rr.ttl = 0;
+		/* The daemon refuses the values of other types. */
+		if ((record->type == type || type == TYPE_ANY) &&
+		    !targets_is_empty(record->targets) &&
+		    rdata_is_checked(record->type))
+			builder_add(builder, MSG_PREREQ, &rr);
+	}
+}
+
+/* Returns whether the change only adds a record that no target has. Such
+ * changes of one RRset can run at the same time, as for ACME challenges. */
+static bool
+is_plain_addition(const struct change *change, const struct node *node)
+{
+	const struct node_record *record;
+
+	NODE_FOREACH (record, node) {
+		if (record->type != change->rr.type ||
+		    targets_is_empty(record->targets))
+			continue;
+		if (targets_is_empty(record->wanted) ||
+		    node_matches(record, &change->rr))
+			return false;
+	}
+	return change->verb == CHANGE_ADD;
+}
+
+void
+change_add_guards(const struct change *change, const struct node *node,
+    struct builder *builder)
+{
+	if (is_adding(change, TYPE_CNAME)) {
+		add_guard(change, node, TYPE_ANY, builder);
+		return;
+	}
+	if (!is_plain_addition(change, node))
+		add_guard(change, node, change->rr.type, builder);
+	if (change->verb != CHANGE_DELETE)
+		add_guard(change, node, TYPE_CNAME, builder);
+	if (change_makes_static(change))
+		add_guard(change, node, TYPE_DHCID, builder);
+}
+
+/* Returns whether to delete the RRset, and add the records that remain. */
+static bool
+is_rewritten(const struct change *change, const struct node *node,
+    bool is_guarded)
+{
+	/* Servers ignore the deletion of the zone's NS RRset. A new CNAME
+	 * replaces the old one, and in a signed zone of Knot only that works.
+	 */
+	if (change_is_apex_ns(change) || is_adding(change, TYPE_CNAME))
+		return false;
+	if (change->verb == CHANGE_REPLACE || !change->has_data)
+		return true;
+	/*
+	 * Prefer that to a deletion by value. Suppose that PowerDNS has loaded
+	 * an MX record with capitals: no value matches it.
+	 * Test: test_record_with_capitals_is_deleted.
+	 */
+	return is_guarded && !is_plain_addition(change, node);
+}
+
+/* Adds the records that remain in a rewritten RRset. */
+static void
+add_wanted(const struct change *change, const struct node *node,
+    struct builder *builder)
+{
+	const struct node_record *record;
+
+	NODE_FOREACH (record, node) {
+		struct rr rr = node_rr(record, &change->rr.owner);
+
+		if (record->type == change->rr.type &&
+		    !targets_is_empty(record->wanted))
+			builder_add(builder, MSG_UPDATE, &rr);
+	}
+}
+
+static void
+add_deletion_by_value(struct rr rr, struct builder *builder)
+{
+	rr.class = CLASS_NONE;
+	rr.ttl = 0;
+	builder_add(builder, MSG_UPDATE, &rr);
+}
+
+/* Deletes the zone's NS records, except the one that was just added. */
+static void
+add_other_ns_deletions(const struct change *change, const struct node *node,
+    struct builder *builder)
+{
+	const struct node_record *record;
+
+	NODE_FOREACH (record, node) {
+		if (record->type == TYPE_NS &&
+		    !node_matches(record, &change->rr))
+			add_deletion_by_value(node_rr(record, &change->zone),
+			    builder);
+	}
+}
+
+void
+change_add_updates(const struct change *change, const struct node *node,
+    bool is_guarded, struct builder *builder)
+{
+	if (change_makes_static(change) &&
+	    !targets_is_empty(node_having(node, TYPE_DHCID)))
+		add_empty(change, MSG_UPDATE, TYPE_DHCID, builder);
+	if (is_rewritten(change, node, is_guarded)) {
+		add_empty(change, MSG_UPDATE, change->rr.type, builder);
+		add_wanted(change, node, builder);
+	} else if (change->verb == CHANGE_DELETE) {
+		add_deletion_by_value(change->rr, builder);
+	} else {
+		builder_add(builder, MSG_UPDATE, &change->rr);
+		if (change->verb == CHANGE_REPLACE && change_is_apex_ns(change))
+			add_other_ns_deletions(change, node, builder);
+	}
+}

@@ -1,0 +1,268 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/record/node_reader.h"
+
+#include <stdlib.h>
+
+/* One call of node_reader_read(). */
+struct reading {
+	struct node_reader *reader;
+	struct session *session;
+	const struct change *change;
+	struct node *node;
+};
+
+/* A response, and a cursor for its answers. */
+struct response {
+	struct msg msg;
+	struct rd answers;
+};
+
+/* Returns whether the target has responded with authority. */
+static bool
+query(struct session *session, size_t target, const struct name *name,
+    uint16_t type, struct response *response)
+{
+	struct rr rr;
+	enum msg_answer answer =
+	    session_query(session, target, name, type, &rr);
+
+	*response = (struct response){.msg.flags = 0};
+	if (!targets_contain(session->targets, target) ||
+	    msg_parse(session->response, session->response_len,
+		&response->msg) != MSG_OK)
+		return false;
+	rd_init(&response->answers, session->response,
+	    response->msg.authority_start);
+	response->answers.pos = response->msg.answer_start;
+	return answer != MSG_ANSWER_FAILED;
+}
+
+static bool
+next_answer(struct response *response, struct rr *rr)
+{
+	rr_read(&response->answers, rr);
+	return rd_ok(&response->answers);
+}
+
+/* The zone */
+
+/* Moves a name that is no zone up, as far as the response to its SOA query
+ * allows: to the zone of a negative answer (RFC 2308 3), or else by a label. */
+static void
+move_up(const struct session *session, const struct msg *msg, struct name *name)
+{
+	struct rd authority;
+	struct rr rr;
+
+	name_remove_label(name);
+	if (msg->counts[MSG_ANSWER] > 0 || msg->counts[MSG_AUTHORITY] == 0)
+		return;
+	rd_init(&authority, session->response, msg->additional_start);
+	authority.pos = msg->authority_start;
+	rr_read(&authority, &rr);
+	if (rd_ok(&authority) && rr.type == TYPE_SOA &&
+	    name_is_subdomain(name, &rr.owner))
+		*name = rr.owner;
+}
+
+/* Returns a target's innermost zone that contains name; len 0: none. */
+static struct name
+query_zone(struct session *session, size_t target, struct name name)
+{
+	struct response response;
+
+	while (!name_is_root(&name)) {
+		(void)query(session, target, &name, TYPE_SOA, &response);
+		if (!targets_contain(session->targets, target))
+			break;
+		name_lower(&name);
+		if (msg_shows_zone(session->response, session->response_len))
+			return name;
+		move_up(session, &response.msg, &name);
+	}
+	return (struct name){.len = 0};
+}
+
+struct name
+node_reader_find_zone(struct session *session, const struct name *name)
+{
+	const struct name *synced =
+	    zone_set_find(&session->conf->sync_zones, name);
+	struct name zone = synced != NULL ? *synced : (struct name){.len = 0};
+	uint8_t lens[CONF_TARGETS_MAX] = {0}; /* of each target's zone */
+	size_t t;
+
+	TARGETS_FOREACH (t, session->targets) {
+		struct name found = query_zone(session, t, *name);
+
+		lens[t] = found.len;
+		if (found.len > zone.len)
+			zone = found;
+	}
+	TARGETS_FOREACH (t, session->targets) {
+		if (lens[t] != zone.len)
+			session_fail(session, t,
+			    "it does not have the zone, or rejects our key");
+	}
+	return zone;
+}
+
+/* The name */
+
+static void
+store_record(struct session *session, size_t target, const struct rr *rr,
+    void *arg)
+{
+	const struct reading *reading = arg;
+	struct node_record *record;
+
+	if (!name_eq(&rr->owner, &reading->change->rr.owner) ||
+	    !change_depends_on(reading->change, rr->type))
+		return;
+	record = node_add(reading->node, rr);
+	if (record != NULL)
+		targets_add(&record->targets, target);
+	else
+		session_fail(session, target,
+		    "the name has a malformed record, or more than %d",
+		    NODE_RECORDS_MAX);
+}
+
+/* Stores the answers for a type. Returns false without authority. */
+static bool
+query_type(struct reading *reading, size_t target, uint16_t type,
+    bool *has_answer)
+{
+	struct response response;
+	struct rr rr;
+
+	if (!query(reading->session, target, &reading->change->rr.owner, type,
+		&response)) {
+		reading->reader->is_delegated |=
+		    DNS_RCODE(response.msg.flags) == RCODE_NOERROR &&
+		    response.msg.counts[MSG_AUTHORITY] > 0;
+		return false;
+	}
+	while (next_answer(&response, &rr)) {
+		*has_answer = true;
+		store_record(reading->session, target, &rr, reading);
+	}
+	return true;
+}
+
+/* Returns whether answers are the name's own. A wildcard or a DNAME that
+ * supplies them also answers below the name (RFC 4592 2.2.1, RFC 6672 2.2). */
+static bool
+has_own_records(const struct reading *reading, size_t target)
+{
+	const struct name *owner = &reading->change->rr.owner;
+	char text[sizeof("01234567.") + NAME_TEXT_MAX], buf[NAME_TEXT_MAX];
+	struct response response;
+	struct name child;
+
+	if (name_eq(owner, &reading->change->zone))
+		return true;
+	snprintf(text, sizeof(text), "%08x.%s", (unsigned)arc4random(),
+	    name_text(owner, buf));
+	return name_from_text(text, &child) &&
+	       query(reading->session, target, &child, TYPE_CNAME, &response) &&
+	       DNS_RCODE(response.msg.flags) == RCODE_NXDOMAIN &&
+	       response.msg.counts[MSG_ANSWER] == 0;
+}
+
+/* Returns whether a target answers ANY with all types, and not only with one
+ * (RFC 8482 4.1). The apex has at least two. */
+static bool
+lists_all_types(const struct reading *reading, size_t target)
+{
+	bool has_soa = false, has_ns = false;
+	struct response response;
+	struct rr rr;
+
+	if (!query(reading->session, target, &reading->change->zone, TYPE_ANY,
+		&response))
+		return false;
+	while (next_answer(&response, &rr)) {
+		has_soa |= rr.type == TYPE_SOA;
+		has_ns |= rr.type == TYPE_NS;
+	}
+	return has_soa && has_ns;
+}
+
+/* Reads a target by queries. Returns false if that needs a transfer. */
+static bool
+query_name(struct reading *reading, size_t target)
+{
+	uint16_t type = reading->change->rr.type;
+	/* One other record suffices to refuse a CNAME. */
+	uint16_t other = type == TYPE_CNAME ? TYPE_ANY : TYPE_DHCID;
+	bool has_answer = false;
+
+	/* A server that also has the child zone hides the delegation. */
+	if (type == TYPE_DS || !query_type(reading, target, type, &has_answer))
+		return false;
+	if (type != TYPE_ANY &&
+	    !query_type(reading, target, other, &has_answer))
+		return false;
+	if (!has_answer)
+		return true;
+	return has_own_records(reading, target) &&
+	       (type != TYPE_ANY || lists_all_types(reading, target));
+}
+
+static void
+transfer_name(struct reading *reading, target_set targets)
+{
+	struct session_receiver receiver = {
+	    .receive_verbatim = store_record, .arg = reading};
+	struct session *session = reading->session;
+	target_set others = targets_without(session->targets, targets);
+
+	session->targets &= targets;
+	session_read_zone(session, &receiver);
+	session->targets |= others;
+}
+
+void
+node_reader_read(struct node_reader *reader, target_set targets,
+    struct node *node)
+{
+	struct reading reading = {.reader = reader,
+	    .session = reader->session,
+	    .change = reader->change,
+	    .node = node};
+	target_set hidden = TARGETS_EMPTY;
+	size_t t;
+
+	node_clear(node);
+	TARGETS_FOREACH (t, targets & reader->session->targets) {
+		if (!reader->must_transfer && query_name(&reading, t))
+			continue;
+		node_forget(node, t);
+		targets_add(&hidden, t);
+	}
+	if (!targets_is_empty(hidden))
+		transfer_name(&reading, hidden);
+	node->copies = targets;
+	TARGETS_FOREACH (t, targets_without(targets, reader->session->targets))
+		node_forget(node, t);
+}
+
+target_set
+node_reader_find_pinned(const struct node_reader *reader)
+{
+	struct session *session = reader->session;
+	target_set pinned = TARGETS_EMPTY;
+	struct stamp stamp;
+	size_t t;
+
+	if (!conf_is_synced(session->conf, session->zone))
+		return TARGETS_EMPTY;
+	TARGETS_FOREACH (t, session->targets) {
+		if (session_query_stamp(session, t, &reader->change->rr.owner,
+			&stamp) &&
+		    version_is_pin(&stamp))
+			targets_add(&pinned, t);
+	}
+	return pinned;
+}

@@ -1,0 +1,35 @@
+/* SPDX-License-Identifier: ISC */
+/*
+ * Finds the zone of a change, and reads its name from the targets. Queries
+ * suffice for most names, whatever the size of the zone. A transfer reads those
+ * that a query cannot show, as beside a wildcard or in a delegation.
+ * Errors: stored in the session (sync/io/session.h).
+ */
+#ifndef MUXCTL_RECORD_NODE_READER_H
+#define MUXCTL_RECORD_NODE_READER_H
+
+#include "muxctl/record/change.h"
+#include "sync/io/session.h"
+
+/* The caller sets the first three fields. */
+struct node_reader {
+	struct session *session;
+	const struct change *change;
+	bool must_transfer; /* bypasses the query cache of PowerDNS */
+	bool is_delegated; /* a query has had a referral */
+};
+
+/* Returns the innermost zone that contains name, and is synced or served by one
+ * of session->targets. Its len is 0 if there is none. Fails the targets that
+ * lack it. */
+struct name node_reader_find_zone(struct session *session,
+    const struct name *name);
+/* Replaces a node with the records on which the change depends. Reads those of
+ * these targets that have not failed. session->zone is the change's zone. */
+void node_reader_read(struct node_reader *reader, target_set targets,
+    struct node *node);
+/* Returns the targets on which the change's name is pinned (doc/design/SYNC.md
+ * 2, rule 8). */
+target_set node_reader_find_pinned(const struct node_reader *reader);
+
+#endif

@@ -1,0 +1,417 @@
+/* SPDX-License-Identifier: ISC */
+#include "muxctl/record/typed_change.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <strings.h>
+
+#include "lib/dns/rdata.h"
+#include "lib/dns/reverse.h"
+#include "lib/dns/typed_name.h"
+#include "muxctl/record/zone_line.h"
+
+#define BOUNDARY "\037" /* follows each argument */
+#define BLANK " \t\r\n"
+#define SEPARATORS BLANK BOUNDARY "();"
+#define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
+#define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
+#define PORT "port="
+
+struct parser {
+	struct change *change;
+	struct sbuf *error;
+	const char *at; /* in "typed" */
+	int depth; /* of parentheses */
+	bool has_line_ended;
+	bool has_quotes; /* the strings of the data are as in a zone file */
+	size_t nhex_digits;
+	struct sbuf data; /* for ldns */
+	char typed[TEXT_SIZE], word[TEXT_SIZE], data_buf[TEXT_SIZE];
+};
+
+static bool
+is_among(char c, const char *set)
+{
+	return c != '\0' && strchr(set, c) != NULL;
+}
+
+static bool
+fail(const struct parser *parser, const char *reason)
+{
+	if (parser->error->len == 0)
+		sbuf_add(parser->error, reason);
+	return false;
+}
+
+static bool
+fail_word(const struct parser *parser, const char *what, const char *advice)
+{
+	if (parser->error->len == 0)
+		sbuf_addf(parser->error, "invalid %s \"%.300s\"; %s", what,
+		    parser->word, advice);
+	return false;
+}
+
+/* Words */
+
+/* Moves to the next word, or to the next argument if this one has no more. */
+static void
+skip_blanks(struct parser *parser)
+{
+	for (; is_among(*parser->at, BLANK); parser->at++)
+		parser->has_line_ended |=
+		    *parser->at == '\n' && parser->depth == 0;
+	if (is_among(*parser->at, BOUNDARY)) {
+		parser->at++;
+		parser->has_line_ended = false;
+	}
+}
+
+/* Skips parentheses and comments too. Returns whether a word follows. */
+static bool
+find_word(struct parser *parser)
+{
+	while (is_among(*parser->at, SEPARATORS)) {
+		parser->depth += (*parser->at == '(') - (*parser->at == ')');
+		if (*parser->at == ';')
+			parser->at += strcspn(parser->at, "\n");
+		else if (is_among(*parser->at, "()"))
+			parser->at++;
+		else
+			skip_blanks(parser);
+	}
+	return *parser->at != '\0';
+}
+
+/* Reads parser->word with its quotes and escapes. It is empty at the end. */
+static bool
+read_word(struct parser *parser)
+{
+	bool is_quoted = false, is_escaped = false;
+	size_t len = 0;
+
+	if (find_word(parser) && parser->has_line_ended)
+		return fail(parser, "there are several lines; give one record");
+	for (; *parser->at != '\0'; parser->at++) {
+		char c = *parser->at;
+
+		if (!is_quoted && !is_escaped && is_among(c, SEPARATORS))
+			break;
+		if (c == '"' && !is_escaped)
+			is_quoted = !is_quoted;
+		is_escaped = c == '\\' && !is_escaped;
+		parser->word[len++] = is_among(c, BOUNDARY) ? ' ' : c;
+	}
+	parser->word[len] = '\0';
+	skip_blanks(parser);
+	return !is_quoted || fail(parser, "a quote is not closed; close it");
+}
+
+/* Parses parser->word. A name with its final dot may come from our own output,
+ * which escapes fewer characters than typed_name_parse() requires. */
+static bool
+parse_name(const struct parser *parser, struct name *name)
+{
+	const char *word = parser->word;
+	enum typed_name_error error = typed_name_parse(word, TYPED_OWNER, name);
+	bool is_punctuation = error == TYPED_CHARACTER || error == TYPED_LIST ||
+			      error == TYPED_PARTIAL_WILDCARD;
+	char advice[TYPED_NAME_ADVICE_MAX];
+
+	if (is_punctuation && word[strlen(word) - 1] == '.' &&
+	    name_from_text(word, name))
+		error = TYPED_OK;
+	if (error == TYPED_NETWORK)
+		return fail_word(parser, "name", "give a name, not an address");
+	return error == TYPED_OK || fail_word(parser, "name",
+					typed_name_advice(error, word, advice));
+}
+
+/* The data */
+
+/* Adds the rest of an argument as one string, whose quotes a shell has taken.
+ */
+static void
+add_bare_string(struct parser *parser)
+{
+	sbuf_add(&parser->data, "\"");
+	for (; !is_among(*parser->at, BOUNDARY); parser->at++) {
+		char c = *parser->at;
+		bool is_escape =
+		    c == '\\' && !iscntrl((unsigned char)parser->at[1]);
+
+		if (is_escape)
+			sbuf_addf(&parser->data, "\\%c", *++parser->at);
+		else if (c == '"' || c == '\\' || iscntrl((unsigned char)c))
+			sbuf_addf(&parser->data, "\\%03u", (unsigned char)c);
+		else
+			sbuf_add_len(&parser->data, &c, 1);
+	}
+	sbuf_add(&parser->data, "\"");
+	parser->at++;
+}
+
+/* Adds a name with its final dot. Only "@" and a single label are in the zone,
+ * so that mail.example.org does not get the zone's name twice. */
+static bool
+add_name(struct parser *parser)
+{
+	const struct name *zone = &parser->change->zone;
+	bool is_apex = strcmp(parser->word, "@") == 0;
+	bool is_short = strchr(parser->word, '.') == NULL;
+	char text[NAME_TEXT_MAX];
+	struct name name;
+
+	if (!is_apex && !parse_name(parser, &name))
+		return false;
+	if (is_short && zone->len > 0 && reverse_is_zone(zone))
+		return fail_word(parser, "name", "give the host's full name");
+	/* Keep the case in which it was typed. */
+	if (!is_apex && name_from_text(parser->word, &name))
+		sbuf_add(&parser->data, name_text(&name, text));
+	if (is_short && zone->len > 0)
+		sbuf_add(&parser->data, name_text(zone, text));
+	else if (is_apex)
+		sbuf_add(&parser->data, ".");
+	return true;
+}
+
+/* Checks the number at the start of text. ldns handles a mnemonic. */
+static bool
+check_number(const struct parser *parser, const char *text, long max)
+{
+	long number = strtol(text + (*text == '"'), NULL, 10);
+
+	return (number >= 0 && number <= max) ||
+	       fail_word(parser, "number",
+		   max == UINT8_MAX ? "give one from 0 to 255"
+				    : "give one from 0 to 65535");
+}
+
+static bool
+add_word(struct parser *parser, enum zone_line_field field)
+{
+	const char *word = parser->word;
+	bool is_bare = field == FIELD_STRING && *word != '"';
+
+	if (field == FIELD_NAME)
+		return add_name(parser);
+	if (field == FIELD_HEX)
+		parser->nhex_digits += strlen(word);
+	sbuf_addf(&parser->data, is_bare ? "\"%s\"" : "%s", word);
+	if (field == FIELD_SVC_PARAMS && strncmp(word, PORT, strlen(PORT)) == 0)
+		return check_number(parser, word + strlen(PORT), UINT16_MAX);
+	if (field == FIELD_OCTET || field == FIELD_SHORT)
+		return check_number(parser, word,
+		    field == FIELD_OCTET ? UINT8_MAX : UINT16_MAX);
+	return true;
+}
+
+/* Returns whether the next string has no quotes. The first one decides. */
+static bool
+has_bare_string(struct parser *parser, bool is_first)
+{
+	const char *at = parser->at;
+
+	if (is_first)
+		parser->has_quotes = parser->depth > 0 ||
+				     at[strspn(at, BLANK BOUNDARY "(")] == '"';
+	return !parser->has_quotes && *at != '\0';
+}
+
+static bool
+add_fields(struct parser *parser)
+{
+	size_t index, nstrings = 0;
+
+	for (index = 0;; index++) {
+		enum zone_line_field field =
+		    zone_line_field(parser->change->rr.type, index);
+		bool is_bare = field == FIELD_STRING &&
+			       has_bare_string(parser, nstrings++ == 0);
+
+		if (!is_bare && !find_word(parser))
+			return true;
+		if (index > 0)
+			sbuf_add(&parser->data, " ");
+		if (is_bare)
+			add_bare_string(parser);
+		else if (!read_word(parser) || !add_word(parser, field))
+			return false;
+	}
+}
+
+/* Skips the start of the generic format, and returns whether it is there. A
+ * shell may have taken its backslash, unless "#" can be a string. */
+static bool
+skip_generic(struct parser *parser)
+{
+	bool is_text =
+	    zone_line_field(parser->change->rr.type, 0) == FIELD_STRING;
+	const char *mark = is_text || *parser->at == '\\' ? GENERIC : "#";
+	size_t len = strlen(mark);
+
+	if (strncmp(parser->at, mark, len) != 0 ||
+	    !is_among(parser->at[len], SEPARATORS))
+		return false;
+	parser->at += len;
+	return true;
+}
+
+static bool
+add_generic(struct parser *parser)
+{
+	bool is_length = true;
+
+	sbuf_add(&parser->data, GENERIC);
+	for (; find_word(parser); is_length = false) {
+		sbuf_add(&parser->data, " ");
+		if (!read_word(parser) ||
+		    !add_word(parser, is_length ? FIELD_SHORT : FIELD_HEX))
+			return false;
+	}
+	return true;
+}
+
+/* Converts parser->data, and checks the result. */
+static bool
+convert_data(struct parser *parser, bool is_generic)
+{
+	struct change *change = parser->change;
+	uint16_t type = change->rr.type;
+	char text[TYPE_TEXT_MAX];
+	const char *error;
+	struct wr writer;
+
+	wr_init(&writer, change->data, sizeof(change->data));
+	error = zone_line_parse_data(type, parser->data.text, &writer);
+	rd_init(&change->rr.rdata, change->data, writer.pos);
+	if (error == NULL && wr_ok(&writer) &&
+	    rdata_is_well_formed(type, change->rr.rdata) &&
+	    (!is_generic || 2 * writer.pos == parser->nhex_digits))
+		return true;
+	sbuf_addf(parser->error, "invalid data of type %s (%s); %s",
+	    type_text(type, text), error != NULL ? error : "malformed",
+	    type == TYPE_TXT ? "a string has at most 255 bytes"
+			     : "write it as in a zone file");
+	return false;
+}
+
+static bool
+parse_data(struct parser *parser)
+{
+	bool is_generic = skip_generic(parser);
+
+	sbuf_init(&parser->data, parser->data_buf, sizeof(parser->data_buf));
+	if (!(is_generic ? add_generic(parser) : add_fields(parser)))
+		return false;
+	if (parser->data.len == 0)
+		return fail(parser,
+		    "the data is missing; give it after the type");
+	if (parser->data.truncated)
+		return fail(parser,
+		    "the data is too long; give at most 65000 bytes");
+	if (parser->depth != 0)
+		return fail(parser,
+		    "the parentheses are not balanced; correct them");
+	if (parser->nhex_digits % 2 != 0)
+		return fail(parser,
+		    "the number of hexadecimal digits is odd; check them");
+	return convert_data(parser, is_generic);
+}
+
+/* The words before the data */
+
+static bool
+parse_owner(struct parser *parser)
+{
+	struct name *owner = &parser->change->rr.owner;
+	struct addr address;
+
+	if (!read_word(parser))
+		return false;
+	if (addr_parse_bare(parser->word, &address))
+		*owner = reverse_name(&address);
+	else if (!parse_name(parser, owner))
+		return false;
+	name_lower(owner);
+	return true;
+}
+
+/* Parses the type, and the TTL and the class before it (RFC 1035 5.1). */
+static bool
+parse_type(struct parser *parser)
+{
+	struct change *change = parser->change;
+	const char *word = parser->word;
+
+	while (read_word(parser)) {
+		if (strcasecmp(word, "IN") == 0)
+			continue;
+		if (!isdigit((unsigned char)*word) || change->has_ttl)
+			return (zone_line_parse_type(word, &change->rr.type) &&
+				   !rdata_is_meta_type(change->rr.type)) ||
+			       fail_word(parser, "type",
+				   "give one such as A, PTR or TXT");
+		change->has_ttl = zone_line_parse_ttl(word, &change->rr.ttl);
+		if (!change->has_ttl)
+			return fail_word(parser, "TTL or type",
+			    "expected NAME [SECONDS] TYPE DATA");
+	}
+	return false;
+}
+
+/* An empty argument counts as present, so that an unset variable of a script
+ * does not widen a deletion. */
+static bool
+parse_change(struct parser *parser)
+{
+	struct change *change = parser->change;
+	bool is_deletion = change->verb == CHANGE_DELETE;
+
+	change->rr = (struct rr){.type = TYPE_ANY, .class = CLASS_IN};
+	change->has_ttl = change->has_data = false;
+	if (!parse_owner(parser))
+		return false;
+	if (is_deletion && *parser->at == '\0')
+		return true;
+	if (!parse_type(parser))
+		return false;
+	change->has_data = !is_deletion || *parser->at != '\0';
+	return !change->has_data || parse_data(parser);
+}
+
+static bool
+join_arguments(struct parser *parser, char *const *arguments)
+{
+	struct sbuf typed;
+
+	sbuf_init(&typed, parser->typed, sizeof(parser->typed));
+	for (; *arguments != NULL; arguments++) {
+		if (strpbrk(*arguments, BOUNDARY) != NULL)
+			return fail(parser,
+			    "there is a control character; write it as \\031");
+		sbuf_addf(&typed, "%s" BOUNDARY, *arguments);
+	}
+	parser->at = parser->typed;
+	return !typed.truncated ||
+	       fail(parser, "the record is too long; give at most 65000 bytes");
+}
+
+bool
+typed_change_parse(char *const *arguments, struct change *change,
+    struct sbuf *error)
+{
+	struct parser *parser = calloc(1, sizeof(*parser));
+	bool is_ok;
+
+	if (parser == NULL) {
+		sbuf_add(error, "out of memory");
+		return false;
+	}
+	parser->change = change;
+	parser->error = error;
+	is_ok = join_arguments(parser, arguments) && parse_change(parser);
+	free(parser);
+	return is_ok;
+}

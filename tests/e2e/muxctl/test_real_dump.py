@@ -1,0 +1,113 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl dump."""
+import re
+
+import pytest
+
+from harness.mux import muxctl
+from harness.real import FORWARD, REVERSE4
+from harness.real.kea import claim
+from harness.real.keys import KEY
+from harness.real.kinds import KINDS, RIG_CLASSES
+from harness.real.zones import DNSSEC_TYPES, EVERY_TYPE, STATIC, data, serial
+
+RECORDS = STATIC + "".join(f"{name} 120 {rtype} {rdata}\n"
+                           for name, rtype, rdata in EVERY_TYPE)
+MARKER = f"_ddns-mux.{FORWARD} "
+
+
+def dump(daemon, *words, status=0):
+    return muxctl("-f", daemon.file, "dump", *words, status=status)
+
+
+def load(rig, kind, text):
+    """Returns a running server that has loaded the text as its zone file."""
+    server = RIG_CLASSES[kind](rig.directory / f"new-{kind}", [KEY], [FORWARD])
+    server.load("")
+    path = server.dir / f"{FORWARD}zone"
+    path.write_text(text)
+    if kind == "pdns":
+        server.pdnsutil("load-zone", FORWARD, path)
+    return rig.stack.enter_context(server)
+
+
+@pytest.mark.core(every=3)
+@pytest.mark.parametrize("kind", KINDS)
+def test_each_server_loads_a_dump_of_each(rig, kind):
+    daemon, source = rig.quick_start(kind, records=RECORDS)
+    daemon.update(*claim("laptop", "a"))
+    text = dump(daemon, FORWARD).stdout
+    # The marker has a nonce in place of the right to edit.
+    expected = {re.sub('0 edits"$', '1"', line) if line.startswith(MARKER)
+                else line for line in source.axfr()}
+    assert expected != source.axfr()
+    for other in KINDS:
+        server = load(rig, other, text)
+        assert server.axfr() == expected, other
+        assert serial(server) == serial(source)
+
+
+def test_types_of_powerdns_are_loaded_again(rig):
+    records = ('@ ALIAS cdn.example.net.\n'
+               'time LUA TXT "os.date(\'%c\')"\n')
+    daemon, source = rig.start("pdns", records=STATIC)
+    path = source.dir / "own"
+    path.write_text(dump(daemon, FORWARD).stdout + f"$ORIGIN {FORWARD}\n" +
+                    records)
+    source.pdnsutil("load-zone", FORWARD, path)
+    server = load(rig, "pdns", dump(daemon, FORWARD).stdout)
+    assert server.axfr() == source.axfr()
+    assert {"ALIAS", "LUA"} <= {row[1] for row in server.rows()}
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_only_stored_signatures_are_dumped(rig, kind):
+    def dnssec_records(server):
+        return {line for line in server.axfr()
+                if line.split()[2] in DNSSEC_TYPES}
+    daemon, source = rig.start(f"signed-{kind}")
+    text = dump(daemon, FORWARD).stdout
+    types = [line.split()[3] for line in text.splitlines()]
+    assert types.count("SOA") == 1 and dnssec_records(source)
+    assert ({"RRSIG", "DNSKEY"} <= set(types) if kind != "pdns"
+            else not DNSSEC_TYPES & set(types))
+    assert data(load(rig, kind, text)) == data(source)
+
+
+def test_dump_comes_from_a_server_that_is_in_sync(rig):
+    daemon, source, other = rig.quick_start("knot", "bind")
+    daemon.ctl("disable", source.name)
+    daemon.update("add new 60 A 192.0.2.9")
+    assert f"new.{FORWARD}" in dump(daemon, FORWARD).stdout
+    assert REVERSE4 in dump(daemon, "192.0.2.0/24").stdout
+    named = dump(daemon, FORWARD, source.name)
+    assert "SOA" in named.stdout and "not known to be in sync" in named.stderr
+    daemon.stop()
+    unnamed = dump(daemon, FORWARD, status=3)
+    assert not unnamed.stdout and "name one" in unnamed.stderr
+    assert f"new.{FORWARD}" in dump(daemon, FORWARD, other.name).stdout
+
+
+def test_server_that_missed_an_update_is_passed_over(rig):
+    daemon, first, _ = rig.start("knot", "bind", sync_zones=[])
+    with daemon.without(first):
+        daemon.update("add new 60 A 192.0.2.9")
+    daemon.wait()
+    assert f"new.{FORWARD}" in dump(daemon, FORWARD).stdout
+
+
+def test_failed_transfer_prints_no_record(rig):
+    """PowerDNS breaks off the transfer at a record that it cannot parse."""
+    many = "".join(f"host{n} A 192.0.2.1\n" for n in range(500))
+    daemon, server = rig.start("pdns", records=many + "zz A 192.0.2.2\n")
+    server.sql("UPDATE records SET content = 'x' WHERE name LIKE 'zz.%'")
+    for words in [FORWARD], [FORWARD, server.name], ["example.net"]:
+        done = dump(daemon, *words, status=3)
+        assert not done.stdout and server.name in done.stderr
+
+
+def test_full_disk_is_an_error(rig):
+    daemon, _ = rig.start("knot")
+    with open("/dev/full", "w") as full:
+        done = muxctl("-f", daemon.file, "dump", FORWARD, stdout=full, status=3)
+    assert "No space left" in done.stderr

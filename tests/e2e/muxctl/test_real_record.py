@@ -1,0 +1,402 @@
+# SPDX-License-Identifier: ISC
+"""ddns-muxctl record. The control gets each change as an ordinary update."""
+import concurrent.futures
+import json
+import re
+import shlex
+import subprocess
+
+import pytest
+
+from harness.host.namespace import free_port
+from harness.host.syslog import syslog_of
+from harness.real import CHILD, FORWARD, HOST, REVERSE4
+from harness.real.kea import claim, dhcid_text, release
+from harness.real.keys import CLIENT_KEY, random_key, rights_of_init
+from harness.real.kinds import KINDS, restrict_types
+from harness.real.messages import lookup
+from harness.real.zones import EVERY_TYPE, STATIC, data, serial
+from harness.wait import eventually
+
+RECORD_KEY = random_key("ddns-muxctl.").config(
+    types=["default", "NS"], sources=HOST, unconfirmed="servfail")
+KEYS = [CLIENT_KEY.config(**rights_of_init()), RECORD_KEY]
+UNCHANGED = "; nothing changed\n"
+PLAIN = {"sync_zones": [], "require_confirmation": "all"}
+
+
+def start(rig, *kinds, source=True, keys=KEYS, **settings):
+    """Returns a daemon with the keys of "init", and its targets."""
+    begin = rig.quick_start if source else rig.start
+    return begin(*kinds, keys=keys, listen_udp=f"{HOST}:{free_port()}",
+                 **settings)
+
+
+def record(daemon, command, status=0):
+    """Runs the command as a shell would split it. {} is the zone."""
+    words = shlex.split(command.replace("{}", FORWARD[:-1]))
+    return daemon.ctl("record", *words, status=status)
+
+
+def lines_of(output, event):
+    """The records below the comment that names the event."""
+    found = re.search(rf"(?m)^; {event}:\n((?:[^;].*\n)*)", output)
+    return found[1].splitlines() if found else []
+
+
+def assert_applied(rig, *lines, zone=FORWARD):
+    """The targets already have what the control gets from these lines."""
+    if lines:
+        rig.control.edit(*lines, zone=zone)
+    for server in rig.servers:
+        assert data(server, zone) == data(rig.control, zone), server.name
+
+
+def assert_refused(rig, daemon, command, cause):
+    with rig.unchanged(data), rig.unchanged(serial):
+        assert cause in record(daemon, command, status=3)
+
+
+@pytest.mark.core
+@pytest.mark.parametrize("settings", [{}, {"source": False, **PLAIN}],
+                         ids=["sync", "plain"])
+def test_each_type_is_added_deleted_and_restored(rig, settings):
+    daemon, *_ = start(rig, *KINDS, **settings)
+    for name, rtype, rdata in EVERY_TYPE:
+        command = f"add {name}.{{}} 120 {rtype} {rdata}"
+        added = lines_of(record(daemon, command), "added")
+        assert_applied(rig, f"add {name} 120 {rtype} {rdata}")
+        with rig.unchanged(serial):
+            assert record(daemon, command) == UNCHANGED
+        # A line is pasted with or without quotes around it.
+        for line in shlex.quote(added[0]), added[0]:
+            output = record(daemon, f"delete {name}.{{}}")
+            assert lines_of(output, "removed") == added
+            assert_applied(rig, f"delete {name}")
+            assert record(daemon, f"delete {name}.{{}}") == UNCHANGED
+            record(daemon, f"add {line}")
+            assert_applied(rig, f"add {name} 120 {rtype} {rdata}")
+    rig.wait_and_compare(daemon)
+
+
+@pytest.mark.parametrize("kinds", [
+    KINDS, ("knot",), ("signed-pdns",), ("inline-bind",), ("signed-knot",)],
+    ids="-".join)
+def test_changes_print_what_they_remove_and_add(rig, kinds):
+    daemon, *_ = start(rig, *kinds)
+    for command, removed, added, *update in [
+            ("add www.{} A 192.0.2.82", [], ["www 3600 A 192.0.2.82"],
+             "add www 3600 A 192.0.2.82"),
+            ("delete WWW.{}. A 192.0.2.80", ["www 3600 A 192.0.2.80"], [],
+             "delete www A 192.0.2.80"),
+            ("delete www.{} A 192.0.2.80", [], []),
+            ("add www.{} 1m A 192.0.2.81",
+             ["www 3600 A 192.0.2.81", "www 3600 A 192.0.2.82"],
+             ["www 60 A 192.0.2.81", "www 60 A 192.0.2.82"],
+             "add www 60 A 192.0.2.81"),
+            ("replace www.{} A 192.0.2.81", ["www 60 A 192.0.2.82"], [],
+             "delete www A 192.0.2.82"),
+            ("replace www.{} TXT 'a; b'", ['www 300 TXT "static"'],
+             ['www 300 TXT "a; b"'],
+             "delete www TXT", 'add www 300 TXT "a; b"'),
+            ("replace intranet.{} CNAME mail", ["intranet 3600 CNAME www."],
+             ["intranet 3600 CNAME mail."], "add intranet 3600 CNAME mail"),
+            ("delete www.{}", ["www 60 A 192.0.2.81", 'www 300 TXT "a; b"',
+                               "www 3600 AAAA 2001:db8::80"], [], "delete www"),
+            # A wildcard answers for these names, but they have no records.
+            ("delete x.apps.{}", [], []),
+            ("add x.apps.{} A 192.0.2.90", [], ["x.apps 3600 A 192.0.2.90"],
+             "add x.apps 3600 A 192.0.2.90"),
+            ("add y.cdn.{} A 192.0.2.9", [], ["y.cdn 3600 A 192.0.2.9"],
+             "add y.cdn 3600 A 192.0.2.9"),
+            ("delete *.apps.{} TXT", ['*.apps 3600 TXT "wildcard"'], [],
+             "delete *.apps TXT"),
+            ("replace ns.branch.{} A 192.0.2.55",
+             ["ns.branch 3600 A 192.0.2.54"], ["ns.branch 3600 A 192.0.2.55"],
+             "delete ns.branch A", "add ns.branch 3600 A 192.0.2.55")]:
+        output = record(daemon, command)
+        short = output.lower().replace(f".{FORWARD} ", " ").replace(
+            FORWARD, "").replace(" in ", " ")
+        for event, expected in ("removed", removed), ("added", added):
+            assert sorted(lines_of(short, event)) == sorted(
+                line.lower() for line in expected), command
+        assert (output == UNCHANGED) == (not update), command
+        assert_applied(rig, *update)
+    rig.wait_and_compare(daemon)
+
+
+def test_zone_is_the_innermost_one_on_the_servers(rig):
+    daemon, *_ = start(rig, *KINDS)
+    record(daemon, "add 192.0.2.9 PTR printer.{}")
+    assert_applied(rig, f"add 9 3600 PTR printer.{FORWARD}", zone=REVERSE4)
+    record(daemon, "add x.lab.{} A 192.0.2.9")
+    assert_applied(rig, "add x 3600 A 192.0.2.9", zone=CHILD)
+    digest = f"1 13 2 {'ab' * 32}"
+    record(daemon, f"add lab.{{}} DS {digest}")
+    assert_applied(rig, f"add lab 3600 DS {digest}")
+
+
+def test_refusals_change_nothing(rig):
+    daemon, *_ = start(rig, *KINDS)
+    for command, cause in [
+            ("add x.{} A 192.0.2", "invalid data of type A"),
+            ("add x.{} MX 70000 mail", "from 0 to 65535"),
+            ("add printer A 192.0.2.9", "in no zone"),
+            ("add x.example.net A 192.0.2.9", "in no zone"),
+            ("add 198.51.100.9 PTR x.{}", "in no zone"),
+            ("add 192.0.2.9 PTR printer", "full name"),
+            ("replace {} SOA a. b. 9 1 1 1 1", "its own SOA"),
+            ("delete {} SOA", "its own SOA"),
+            ("delete {}", "the name of the zone"),
+            ("delete _ddns-mux.{}", "bookkeeping"),
+            ("add x._ddns-mux.{} TXT x", "bookkeeping"),
+            ("add www.{} CNAME mail", "beside other records"),
+            ("replace www.{} CNAME mail", "beside other records"),
+            ("add {} CNAME mail", "cannot be an alias"),
+            ("add intranet.{} A 192.0.2.9", "is an alias"),
+            ("add intranet.{} CNAME mail", "record replace"),
+            ("delete {} NS", "needs an NS record"),
+            ("delete {} NS ns.example.net", "needs an NS record"),
+            ("delete branch.{} NS", "has a DS record"),
+            (f"add www.{{}} DS 1 13 2 {'ab' * 32}", "needs a delegation"),
+            ("add x.branch.{} TXT x", "delegated"),
+            ("add x.{} DNAME example.net.", '"types"'),
+            ("delete www.{} ''", "invalid type"),
+            ("delete www.{} A ''", "data is missing"),
+            ("remove www.{}", "add, replace or delete")]:
+        assert_refused(rig, daemon, command, cause)
+
+
+def test_record_with_capitals_is_deleted(rig):
+    daemon, *_ = start(rig, *KINDS, records=STATIC + "@ MX 20 Spare.NET.\n")
+    record(daemon, "delete {} MX 20 spare.net")
+    assert_applied(rig, "delete @ MX 20 spare.net.")
+
+
+def test_record_in_another_spelling_is_replaced(rig):
+    """PowerDNS compares a prerequisite with the text in its database."""
+    daemon, server = start(rig, "pdns")
+    server.sql("UPDATE records SET content = '2001:db8:0:0::80'"
+               " WHERE type = 'AAAA'")
+    assert "2001:db8::80" in record(daemon, "replace www.{} AAAA 2001:db8::81")
+    assert_applied(rig, "delete www AAAA", "add www 3600 AAAA 2001:db8::81")
+
+
+def test_cache_of_powerdns_hides_no_record(rig):
+    daemon, server = start(rig, "pdns")
+    assert lookup(server.port, "mail", "A").answer
+    assert not lookup(server.port, "nas", "A").answer
+    server.edit_name("delete-rrset", "mail", "A")
+    server.add_record("nas", "A", "192.0.2.8")
+    assert "192.0.2.8" in record(daemon, "delete nas.{} A")
+    assert lookup(server.port, "www", "AAAA").answer
+    server.edit_name("delete-rrset", "www", "AAAA")
+    assert "; added" in record(daemon, "add www.{} AAAA 2001:db8::80")
+    assert_applied(rig, "delete mail")
+
+
+def test_concurrent_changes_of_one_rrset_are_all_made(rig):
+    daemon, *_ = start(rig, "pdns", "bind")
+    for number in range(4):
+        record(daemon, f"add acme.{{}} TXT old{number}")
+    commands = [f"{verb} acme.{{}} TXT {age}{number}" for number in range(4)
+                for verb, age in (("add", "new"), ("delete", "old"))]
+    with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
+        list(pool.map(lambda command: record(daemon, command), commands))
+    assert_applied(rig, *(f"add acme 3600 TXT new{n}" for n in range(4)))
+
+
+def test_address_makes_a_name_static(rig):
+    daemon, *_ = start(rig, *KINDS)
+    daemon.update(*claim("laptop", "a"))
+    assert "Kea can undo" in record(daemon, "add laptop.{} 60 TXT note")
+    output = record(daemon, "add laptop.{} A 192.0.2.100")
+    assert f"laptop.{FORWARD} is now a static name" in output
+    assert lines_of(output, "removed")[0].endswith(dhcid_text("a"))
+    assert_applied(rig, "add laptop 60 TXT note", "delete laptop DHCID")
+    daemon.update(*release("laptop", "a"), rcode="NXRRSET")
+    assert_applied(rig)
+
+
+def test_lines_are_logged_with_the_user(rig, tmp_path):
+    daemon, _ = start(rig, "knot")
+    text = r'''"it's $(id) `id` k=v \"q\" \\ \200"'''
+    record(daemon, f"add odd.{{}} 60 TXT {shlex.quote(text)}")
+    record(daemon, "add odd.{} 60 CAA 0 issue 'ca.example.net; id=1'")
+    before = data(rig.servers[0])
+    log = syslog_of(lambda: record(daemon, "delete odd.{}"), tmp_path)
+    lines = [re.search(rf"zone {FORWARD}: user [a-z]\S*: removed: (.*)",
+                       line)[1] for line in log]
+    assert len(lines) == 2
+    for quote in "'", "":
+        record(daemon, "delete odd.{}")
+        for line in lines:
+            words = shlex.join(map(str, daemon.ctl_command("record", "add")))
+            subprocess.run(f"{words} {quote}{line}{quote}", shell=True,
+                           check=True)
+        assert data(rig.servers[0]) == before
+
+
+@pytest.mark.parametrize("fault", ["reset", "silent"])
+def test_change_while_the_edit_source_is_down(rig, fault):
+    daemon, source, other = start(rig, "pdns", "bind", timeout_ms=1000)
+    with daemon.without(source, fault=fault):
+        output = record(daemon, "replace mail.{} A 192.0.2.26")
+        assert f"; {source.name} is not available" in output
+        assert f"mail.{FORWARD} 3600 A 192.0.2.26" in data(other)
+        # Sync would not bring these to the edit source.
+        for command in "add {} NS ns2.example.net", "add x.lab.{} TXT x":
+            assert source.name in record(daemon, command, status=3)
+    rig.control.edit("delete mail A", "add mail 3600 A 192.0.2.26")
+    rig.wait_and_compare(daemon)
+    assert_applied(rig, zone=CHILD)
+
+
+def test_change_that_is_not_synced_needs_all_servers(rig):
+    daemon, _, other = start(rig, "knot", "bind", source=False, **PLAIN)
+    daemon.ctl("disable", other.name)
+    assert_refused(rig, daemon, "add x.{} TXT x", "disabled")
+    daemon.ctl("enable", other.name)
+    daemon.wait()
+    rig.add("knot")
+    daemon.rewrite(daemon.target_groups(), daemon.keys, **daemon.settings)
+    assert_refused(rig, daemon, "add x.{} TXT x", "since the last reload")
+    daemon.reload()
+    record(daemon, "add x.{} TXT x")
+    assert_applied(rig, "add x 3600 TXT x")
+    daemon.stop()
+    assert_refused(rig, daemon, "add y.{} TXT x", "not running")
+
+
+def test_update_that_cannot_be_confirmed_is_not_sent(rig):
+    daemon, first, other = start(rig, "knot", "bind",
+                                 require_confirmation="all")
+    with daemon.without(other):
+        assert "require_confirmation" in record(daemon, "delete www.{}", 3)
+    rig.wait_and_compare(daemon)
+
+
+def test_ns_records_of_the_zone(rig):
+    daemon, *_ = start(rig, *KINDS)
+    for command, *update in [
+            ("add {} NS b.example.net", "add @ 3600 NS b.example.net."),
+            ("add {} NS c.example.net", "add @ 3600 NS c.example.net."),
+            ("delete {} NS b.example.net", "delete @ NS b.example.net."),
+            ("replace {} NS d.example.net", "add @ 3600 NS d.example.net.",
+             "delete @ NS c.example.net.", "delete @ NS ns.example.net.")]:
+        record(daemon, command)
+        assert_applied(rig, *update)
+        assert record(daemon, command) == UNCHANGED
+    rig.wait_and_compare(daemon)
+
+
+@pytest.mark.parametrize("settings", [{}, {"source": False, **PLAIN}],
+                         ids=["sync", "plain"])
+def test_server_that_refuses_is_reported(rig, settings):
+    daemon, _, other = start(rig, "knot", "bind", timeout_ms=1000, **settings)
+    restrict_types(other, "A")
+    daemon.wait()
+    output = record(daemon, "delete www.{} AAAA", status=1)
+    assert "removed:\n" in output and "2001:db8::80" in output
+    assert "ddns-muxctl status" in output
+
+
+@pytest.mark.parametrize("source", [True, False], ids=["pinned", "no-source"])
+def test_equal_copies_end_a_conflict(rig, source):
+    daemon, _, other = start(rig, "pdns", "bind", source=source)
+    rig.edit(other, "add nas 60 A 192.0.2.8")
+    daemon.wait_state(other, "conflict")
+    record(daemon, "add nas.{} A 192.0.2.8")
+    assert_applied(rig)
+    daemon.wait_state(other, "in sync")
+
+
+def test_pinned_record_is_discarded_as_advised(rig):
+    daemon, _, other = start(rig, "pdns", "bind")
+    other.edit("add nas 60 A 192.0.2.8")
+    daemon.wait_state(other, "conflict")
+    with rig.unchanged(data):
+        output = record(daemon, "replace nas.{} A 192.0.2.9", status=3)
+    daemon.ctl(*re.search(r'"ddns-muxctl (sync .*)"', output)[1].split(),
+               "--yes")
+    record(daemon, "replace nas.{} A 192.0.2.9")
+    assert_applied(rig, "add nas 3600 A 192.0.2.9")
+
+
+def test_key_of_kea_is_taken_last(rig):
+    def count_updates():
+        status = json.loads(daemon.ctl("status", "--json"))
+        return {key["key"]: key["succeeded"] for key in status["keys"]}
+    admin = random_key("the-admin.").config(types=["A"])
+    daemon, _ = start(rig, "knot", keys=[CLIENT_KEY, admin])
+    record(daemon, "add a.{} A 192.0.2.9")
+    record(daemon, "add b.{} A 192.0.2.9")
+    record(daemon, "add a.{} TXT x")
+    eventually(count_updates, {"client.": 1, "the-admin.": 2})
+
+
+def test_key_of_record_changes_no_verdict_about_the_clients(rig):
+    keys = [CLIENT_KEY.config(zones=FORWARD), RECORD_KEY]
+    daemon, server = start(rig, "knot", keys=keys)
+    daemon.wait_log(f"no key may update the synced zone {REVERSE4}")
+    assert "not repaired" not in daemon.ctl("disable", server.name)
+    status = json.loads(daemon.ctl("status", "--json", status=2))
+    assert [(row["key"], row["zone"]) for row in status["blocked"]] == [
+        (CLIENT_KEY.name, FORWARD)]
+
+
+def test_changed_key_needs_a_reload(rig):
+    daemon, _ = start(rig, "knot", keys=KEYS[:1])
+    assert_refused(rig, daemon, "add x.{} A 192.0.2.9", "genkey --write")
+    daemon.keys = KEYS
+    daemon.rewrite(daemon.target_groups(), KEYS, **daemon.settings)
+    assert_refused(rig, daemon, "add x.{} A 192.0.2.9", "reload")
+    daemon.reload()
+    record(daemon, "add x.{} A 192.0.2.9")
+
+
+def advice_of_lookup(daemon, name, status):
+    return daemon.ctl("lookup", name, status=status).splitlines()[-1]
+
+
+@pytest.mark.parametrize("edit", ["delete mail", "add mail 3600 A 192.0.2.1"])
+def test_lookup_says_how_to_keep_the_side_that_would_lose(rig, edit):
+    daemon, source, other = start(rig, "knot", "bind")
+    daemon.stop()
+    source.edit(edit)
+    advice = advice_of_lookup(daemon, "mail", 1)
+    assert f"edit source {source.name} will win" in advice
+    assert "ddns-muxctl wait" not in advice
+    daemon.ctl(*re.search(r'"ddns-muxctl (sync .*)"', advice)[1].split(),
+               "--yes")
+    rig.wait_and_compare(rig.restart(daemon))
+
+
+def test_lookup_names_the_winner_after_a_missed_update(rig):
+    daemon, source, other = start(rig, "knot", "bind")
+    with daemon.without(source):
+        record(daemon, "delete mail.{}")
+        daemon.stop()
+    assert (f"{other.name} will win, because {source.name} is behind" in
+            advice_of_lookup(daemon, "mail", 1))
+    rig.control.edit("delete mail")
+    rig.wait_and_compare(rig.restart(daemon))
+
+
+def test_lookup_promises_no_winner_without_an_edit_source(rig):
+    daemon, first, _ = start(rig, "knot", "bind", source=False)
+    first.edit("delete mail")
+    assert "neither side will win" in advice_of_lookup(daemon, "mail", 1)
+
+
+def test_deleted_record_is_found_in_the_log_as_lookup_says(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    source.edit("delete www")
+    daemon.wait()
+    advice = advice_of_lookup(daemon, "www", 1)
+    assert "Kea" not in advice
+    text = re.search(r'for "(removed: .*?)"', advice)[1]
+    for line in daemon.log.lines[:]:
+        if text in line:
+            daemon.ctl("record", "add", line.partition("removed: ")[2])
+    assert_applied(rig)

@@ -1,0 +1,212 @@
+/* SPDX-License-Identifier: ISC */
+/* Tests how "ddns-muxctl record" reads its arguments, and prints records. */
+#include "muxctl/record/typed_change.h"
+
+#include "check.h"
+#include "lib/dns/rdata.h"
+#include "muxctl/record/zone_line.h"
+
+#define WORDS_MAX 10
+#define ROUNDS 5000
+#define STRING_LEN 6
+#define X "x.example.org. "
+
+static struct change change;
+static char text[RR_TEXT_MAX];
+
+/* Parses a line in which "|" separates the arguments. Returns the record as a
+ * line of a zone file, or the error. */
+static const char *
+parse(enum change_verb verb, const char *line)
+{
+	char *copy = strdup(line), *rest = copy, *words[WORDS_MAX] = {NULL};
+	struct sbuf out;
+	size_t i;
+
+	for (i = 0; rest != NULL; i++)
+		words[i] = strsep(&rest, "|");
+	change.verb = verb;
+	assert_true(name_from_text("example.org", &change.zone));
+	sbuf_init(&out, text, sizeof(text));
+	if (typed_change_parse(words, &change, &out) && change.has_data)
+		zone_line_add(&out, &change.rr);
+	free(copy);
+	return text;
+}
+
+static void
+test_records_are_read_as_meant(void **state)
+{
+	static const struct {
+		const char *typed, *line;
+	} rows[] = {
+	    {"X.Example.org|a|192.0.2.1", X "0 IN A 192.0.2.1"},
+	    {X "\t60\tIN\tA\t192.0.2.1\r\n", X "60 IN A 192.0.2.1"},
+	    {X "|in|2h|A|192.0.2.1; its lease", X "7200 IN A 192.0.2.1"},
+	    {X "||A|192.0.2.1", X "0 IN A 192.0.2.1"},
+	    {"192.0.2.9|PTR|Nas.example.org",
+		"9.2.0.192.in-addr.arpa. 0 IN PTR Nas.example.org."},
+	    {X "MX|10 mail", X "0 IN MX 10 mail.example.org."},
+	    {X "MX|(|10|mail.example.net|)", X "0 IN MX 10 mail.example.net."},
+	    {X "MX|0|.", X "0 IN MX 0 ."},
+	    {X "CNAME|@", X "0 IN CNAME example.org."},
+	    {X "TXT|v=spf1 mx -all", X "0 IN TXT \"v=spf1 mx -all\""},
+	    {X "TXT|\"v=spf1|mx\"", X "0 IN TXT \"v=spf1 mx\""},
+	    {X "TXT|a; (b)|| c", X "0 IN TXT \"a; (b)\" \"\" \" c\""},
+	    {X "TXT|say \"a\"\\", X "0 IN TXT \"say \\\"a\\\"\\\\\""},
+	    {X "TXT|# 1", X "0 IN TXT \"# 1\""},
+	    {X "TXT|\"a\" b ; c", X "0 IN TXT \"a\" \"b\""},
+	    {X "TXT ( \"a;\" ; one\n \"b\" ) ; key\n",
+		X "0 IN TXT \"a;\" \"b\""},
+	    {X "CAA|0|issue|;", X "0 IN CAA 0 issue \";\""},
+	    {X "CAA|0 issue a.test", X "0 IN CAA 0 issue \"a.test\""},
+	    {X "CAA|#|8|000569737375653b", X "0 IN CAA 0 issue \";\""},
+	    {X "TLSA|3 1 1 ab c|d", X "0 IN TLSA 3 1 1 abcd"},
+	    {X "HTTPS|1 @ port=\"53\"", X "0 IN HTTPS 1 example.org. port=53"},
+	    {X "TYPE65280|\\# 0", X "0 IN TYPE65280 \\# 0"},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++)
+		assert_string_equal(parse(CHANGE_ADD, rows[i].typed),
+		    rows[i].line);
+}
+
+/* ldns would accept most of these, with other data than was typed. */
+static void
+test_mistakes_are_refused_with_their_cause(void **state)
+{
+	static const struct {
+		const char *typed, *cause;
+	} rows[] = {
+	    {X, "invalid type"},
+	    {X "A", "data is missing"},
+	    {X "192.0.2.1", "invalid TTL or type"},
+	    {X "CH A 192.0.2.1", "invalid type"},
+	    {X "ANY 1", "invalid type"},
+	    {X "TYPE70000 \\# 0", "invalid type"},
+	    {X "2147483648 A 192.0.2.1", "invalid TTL"},
+	    {X "9999999w A 192.0.2.1", "invalid TTL"},
+	    {X "1x A 192.0.2.1", "invalid TTL"},
+	    {X "A 192.0.2.1 192.0.2.2", "invalid data"},
+	    {X "A \\# 5 0102030405", "invalid data"},
+	    {X "TXT \"a\"\n" X "TXT \"b\"", "several lines"},
+	    {X "TXT \"a", "quote is not closed"},
+	    {X "TXT ( \"a\"", "parentheses"},
+	    {X "TXT|a\037b", "control character"},
+	    {X "MX -1 mail", "from 0 to 65535"},
+	    {X "SRV 0 0 65536 mail", "from 0 to 65535"},
+	    {X "HTTPS 1 . port=65536", "from 0 to 65535"},
+	    {X "CAA 256 issue a", "from 0 to 255"},
+	    {X "TLSA 256 1 1 ab", "from 0 to 255"},
+	    {X "SSHFP 1 1 abc", "is odd"},
+	    {X "CNAME 192.0.2.1", "not an address"},
+	    {X "CNAME @.a", "invalid name"},
+	    {"b\xc3\xbcro.example.org A 192.0.2.1", "only ASCII"},
+	    {"a.org,b.org A 192.0.2.1", "invalid name"},
+	};
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++)
+		check_row(rows[i].typed,
+		    strstr(parse(CHANGE_ADD, rows[i].typed), rows[i].cause) !=
+			NULL);
+}
+
+static void
+test_empty_argument_widens_no_deletion(void **state)
+{
+	(void)state;
+	assert_string_equal(parse(CHANGE_DELETE, X), "");
+	assert_int_equal(change.rr.type, TYPE_ANY);
+	assert_string_equal(parse(CHANGE_DELETE, X "|A"), "");
+	assert_int_equal(change.rr.type, TYPE_A);
+	assert_non_null(strstr(parse(CHANGE_DELETE, X "|"), "invalid type"));
+	assert_non_null(strstr(parse(CHANGE_DELETE, X "|A|"), "missing"));
+	assert_non_null(strstr(parse(CHANGE_DELETE, X "|A|;a"), "missing"));
+	assert_string_equal(parse(CHANGE_DELETE, X "|TXT|"), X "0 IN TXT \"\"");
+}
+
+static void
+test_data_beyond_the_limit_is_refused(void **state)
+{
+	static char typed[2 * ZONE_LINE_DATA_MAX];
+	struct sbuf line;
+
+	(void)state;
+	sbuf_init(&line, typed, sizeof(typed));
+	sbuf_add(&line, X "TXT \"a\"");
+	/* Each word grows by its quotes. */
+	while (line.len < ZONE_LINE_DATA_MAX - STRING_LEN)
+		sbuf_add(&line, " a");
+	assert_non_null(strstr(parse(CHANGE_ADD, typed), "too long"));
+	while (!line.truncated)
+		sbuf_add(&line, " a");
+	assert_non_null(strstr(parse(CHANGE_ADD, typed), "too long"));
+}
+
+static void
+check_printed_line(const struct rr *rr)
+{
+	static char line_buf[RR_TEXT_MAX], inert_buf[RR_TEXT_MAX];
+	struct sbuf line, inert;
+	const char *at;
+
+	sbuf_init(&line, line_buf, sizeof(line_buf));
+	sbuf_init(&inert, inert_buf, sizeof(inert_buf));
+	zone_line_add(&line, rr);
+	for (at = line.text; *at != '\0';)
+		at = text_add_inert(&inert, at);
+	check_row(inert.text, strpbrk(inert.text, "'$`!&|<>") == NULL);
+	assert_string_equal(parse(CHANGE_ADD, inert.text), line.text);
+}
+
+static void
+test_printed_lines_restore_their_records(void **state)
+{
+	static const struct {
+		uint16_t type;
+		const char *prefix;
+		size_t prefix_len, suffix_len;
+	} forms[] = {{TYPE_TXT, "\6", 1, 0},
+	    {TYPE_PTR, "\6", 1, sizeof("\3org")}, {TYPE_CAA, "\0\5issue", 7, 0},
+	    {TYPE_HTTPS, "\0\1\0\2\233\0\6", 7, 0}};
+	uint32_t seed = 1;
+	size_t round, i;
+
+	(void)state;
+	for (round = 0; round < ROUNDS; round++) {
+		size_t form = round % NELEM(forms);
+		struct rr rr = {.type = forms[form].type};
+		uint8_t data[NAME_LEN_MAX];
+		struct wr writer;
+
+		wr_init(&writer, data, sizeof(data));
+		wr_bytes(&writer, forms[form].prefix, forms[form].prefix_len);
+		for (i = 0; i < STRING_LEN; i++) {
+			seed = seed * 1664525 + 1013904223;
+			wr_u8(&writer, (seed >> 24) % 140);
+		}
+		wr_bytes(&writer, "\3org", forms[form].suffix_len);
+		rd_init(&rr.rdata, data, writer.pos);
+		assert_true(name_from_text("a\\$'b.example.org", &rr.owner));
+		if (rdata_is_well_formed(rr.type, rr.rdata))
+			check_printed_line(&rr);
+	}
+}
+
+int
+main(void)
+{
+	const struct CMUnitTest tests[] = {
+	    cmocka_unit_test(test_records_are_read_as_meant),
+	    cmocka_unit_test(test_mistakes_are_refused_with_their_cause),
+	    cmocka_unit_test(test_empty_argument_widens_no_deletion),
+	    cmocka_unit_test(test_data_beyond_the_limit_is_refused),
+	    cmocka_unit_test(test_printed_lines_restore_their_records),
+	};
+
+	return cmocka_run_group_tests(tests, NULL, NULL);
+}
