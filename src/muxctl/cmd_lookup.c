@@ -16,7 +16,7 @@
 
 /* For a target, or the daemon, that does not respond. */
 #define TIMEOUT_MS 2000
-#define LINE_SIZE (3 * NAME_TEXT_MAX)
+#define LINE_SIZE (5 * NAME_TEXT_MAX)
 #define MAC_DIGITS 12
 
 static const char *const verdict_names[] = {[HOST_REGISTERED] = "registered",

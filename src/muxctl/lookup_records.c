@@ -226,40 +226,83 @@ is_from_wildcard(struct session *session, size_t target,
 	       is_repeated_below(session, target, records, 0);
 }
 
-/* Returns the version of the name's last change on a target, or 0, and notes a
- * pin. A repair also writes versions from the marker, which are not times of a
- * change. */
+/* Returns the version of the last change in a stamp, or 0. A repair also writes
+ * versions from the marker, which are not times of a change. */
 static uint64_t
-query_version(struct session *session, size_t target,
-    struct lookup_records *records)
+find_change(const struct stamp *stamp, const struct marker *marker)
 {
-	struct name_hash hash;
-	struct marker marker;
-	struct stamp stamp;
-	struct name owner;
-	uint64_t version;
-	struct rr rr;
+	uint64_t version = version_newest(stamp);
 
-	if (!metadata_hash(&records->name, &hash) ||
-	    !session_query_marker(session, target, &marker))
-		return 0;
-	owner = metadata_owner(session->zone, &hash);
-	if (session_query(session, target, &owner, TYPE_CNAME, &rr) !=
-		MSG_ANSWER_FOUND ||
-	    !metadata_parse_stamp(rr.rdata, &stamp))
-		return 0;
-	if (version_is_pin(&stamp))
-		targets_add(&records->pinned, target);
-	version = version_newest(&stamp);
-	if (version <= version_after(marker.purged) ||
-	    version == version_after(marker.synced))
+	if (version <= version_after(marker->purged) ||
+	    version == version_after(marker->synced))
 		return 0;
 	return version;
 }
 
-static void
-query_last_change(struct session *session, struct lookup_records *records)
+static bool
+has_line(const struct record_lines *set, char *const *line)
 {
+	return set->count > 0 && bsearch(line, set->lines, set->count,
+				     sizeof(*line), compare_lines) != NULL;
+}
+
+/* Sets records->differing_type from the first record that some target lacks,
+ * and records->with_record. */
+static void
+find_difference(struct lookup_records *records)
+{
+	char type[TYPE_TEXT_MAX];
+	size_t t, other, i;
+
+	TARGETS_FOREACH (t, records->having) {
+		for (i = 0; i < records->targets[t].count; i++) {
+			char *const *line = &records->targets[t].lines[i];
+
+			records->with_record = TARGETS_EMPTY;
+			TARGETS_FOREACH (other, records->authoritative) {
+				if (has_line(&records->targets[other], line))
+					targets_add(&records->with_record,
+					    other);
+			}
+			if (records->with_record != records->authoritative &&
+			    sscanf(*line, "%*s %9s", type) == 1 &&
+			    type_from_text(type, &records->differing_type))
+				return;
+		}
+	}
+}
+
+/* Sets records->newest, by the versions of the type that differs
+ * (doc/design/SYNC.md 2, rule 1). */
+static void
+find_newest(struct lookup_records *records, const struct stamp *stamps,
+    const struct marker *markers)
+{
+	uint64_t highest = VERSION_NONE;
+	struct marker top;
+	size_t t;
+
+	/* Sync leaves unrelated copies alone. */
+	if (!marker_max(markers, records->authoritative, &top))
+		return;
+	TARGETS_FOREACH (t, records->authoritative) {
+		struct stamp held =
+		    version_held(&stamps[t], markers[t].synced, top.purged);
+		uint64_t version = version_of(&held, records->differing_type);
+
+		if (version > highest)
+			records->newest = TARGETS_EMPTY;
+		highest = version_max(highest, version);
+		if (version == highest)
+			targets_add(&records->newest, t);
+	}
+}
+
+static void
+query_bookkeeping(struct session *session, struct lookup_records *records)
+{
+	struct marker markers[CONF_TARGETS_MAX] = {0};
+	struct stamp stamps[CONF_TARGETS_MAX] = {0};
 	uint64_t version = 0;
 	size_t t;
 
@@ -267,13 +310,26 @@ query_last_change(struct session *session, struct lookup_records *records)
 	    zone_set_find(&session->conf->sync_zones, &records->name);
 	if (session->zone == NULL)
 		return;
-	TARGETS_FOREACH (t, records->authoritative)
+	TARGETS_FOREACH (t, records->authoritative) {
+		if (!session_query_marker(session, t, &markers[t]))
+			markers[t] = (struct marker){.lineage = 0};
+		if (!marker_exists(&markers[t]) ||
+		    !session_query_stamp(session, t, &records->name,
+			&stamps[t]))
+			stamps[t].count = 0;
+		if (version_is_pin(&stamps[t]))
+			targets_add(&records->pinned, t);
+		if (markers[t].has_edit_right)
+			targets_add(&records->editing, t);
 		version =
-		    version_max(version, query_version(session, t, records));
+		    version_max(version, find_change(&stamps[t], &markers[t]));
+	}
 	records->is_edited = version_is_edit(version);
 	if (!records->is_edited)
 		records->changed_s =
 		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
+	find_difference(records);
+	find_newest(records, stamps, markers);
 }
 
 void
@@ -302,7 +358,7 @@ lookup_records_query(struct session *session, struct lookup_records *records)
 		}
 	}
 	assert(targets_contain_all(records->authoritative, records->having));
-	query_last_change(session, records);
+	query_bookkeeping(session, records);
 }
 
 void
@@ -327,6 +383,21 @@ lookup_records_are_equal(const struct lookup_records *records)
 			return false;
 	}
 	return true;
+}
+
+size_t
+lookup_records_find_extra(const struct lookup_records *records, size_t target)
+{
+	size_t t, i;
+
+	TARGETS_FOREACH (t, records->having) {
+		for (i = 0; i < records->targets[t].count; i++) {
+			if (!has_line(&records->targets[target],
+				&records->targets[t].lines[i]))
+				return t;
+		}
+	}
+	return TARGET_NONE;
 }
 
 bool

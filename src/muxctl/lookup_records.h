@@ -35,6 +35,13 @@ struct lookup_records {
 	uint64_t changed_s; /* Unix time of the last update; 0: unknown */
 	bool is_edited; /* the last change was an edit by hand instead */
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
+	target_set editing; /* have the right to edit (rule 7) */
+
+	/* If the targets of a synced zone differ: the first record in which
+	 * they do. Both sets are within "authoritative". */
+	uint16_t differing_type;
+	target_set with_record;
+	target_set newest; /* have the highest version of that type */
 };
 
 /*
@@ -49,6 +56,10 @@ void lookup_records_query(struct session *session,
 void lookup_records_free(struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
+/* Returns the first target with a record that this one lacks, or TARGET_NONE.
+ */
+size_t lookup_records_find_extra(const struct lookup_records *records,
+    size_t target);
 /* Returns whether the name has this address on the first target that has any
  * records for it. */
 bool lookup_records_have_address(const struct lookup_records *records,
