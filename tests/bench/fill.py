@@ -14,7 +14,7 @@ import subprocess
 import tempfile
 import time
 
-from harness.real import HOST, ZONES
+from harness.real import ZONES
 from harness.real.keys import random_key
 from harness.real.messages import lookup
 from harness.real.powerdns import PowerDNS
@@ -30,17 +30,14 @@ HOSTS_PER_S = 3
 SAMPLES = 200  # of the names, which sync copies in the order of their hashes
 
 
-def load_dump(working, new):
+def load_dump(daemon, new):
     for zone in ZONES:
         path = new.dir / f"{zone}zone"
-        if isinstance(working, PowerDNS):
-            path.write_text(working.pdnsutil("list-zone", zone))
+        path.write_bytes(subprocess.check_output(
+            daemon.ctl_command("dump", zone, "t0")))
+        if isinstance(new, PowerDNS):
             new.pdnsutil("load-zone", zone, path)
             new.pdnsutil("rectify-zone", zone)
-        else:
-            path.write_bytes(subprocess.check_output([
-                "dig", f"@{HOST}", "-p", str(working.port), "+noall",
-                "+answer", zone, "AXFR"]))
 
 
 def wait_until_served(server):
@@ -50,7 +47,7 @@ def wait_until_served(server):
                  "a name is not served", SYNC_LIMIT_S)
 
 
-def replace(daemon, working, new, method):
+def replace(daemon, new, method):
     """Returns the seconds until the names are served, and until "wait" ends."""
     def time_of(wait, subject):
         wait(subject)
@@ -60,7 +57,7 @@ def replace(daemon, working, new, method):
         new.configure()
         start_s = time.monotonic()
         if method == "dump":
-            load_dump(working, new)
+            load_dump(daemon, new)
     with concurrent.futures.ThreadPoolExecutor(1) as pool:
         in_sync = pool.submit(time_of, wait_in_sync, daemon)
         return time_of(wait_until_served, new), in_sync.result()
@@ -78,7 +75,8 @@ def measure(kind, names, method, binary):
             sync_edits_from="t0"))
         kea = Kea(stack, f"{directory}/d2", KEY, daemon.udp[1],
                   timeout_ms=KEA_TIMEOUT_MS)
-        replaced, slowest_s = pool.submit(replace, daemon, *targets, method), 0
+        replaced = pool.submit(replace, daemon, targets[1], method)
+        slowest_s = 0
         while not replaced.done():
             took_s = kea.add(1, 1)
             slowest_s = max(slowest_s, took_s)
