@@ -8,8 +8,8 @@ import pytest
 from harness import ROOT
 from harness.guides import guide
 from harness.guides.guide_site import (D2, GUIDE_ZONES, MUX_CONF, follows,
-                                       new_host, packaged_dhcp, quick_start,
-                                       with_settings)
+                                       holds, new_host, packaged_dhcp,
+                                       quick_start, with_settings)
 from harness.guides.hosts import LIMIT
 from harness.guides.site_check import answers, check_site, lease_answers
 from harness.host import needs
@@ -77,6 +77,15 @@ def check_outage_is_healed(site):
     return desk
 
 
+def check_record_is_got_back(site):
+    site.follow("EVERYDAY 3")
+    wait_for(lambda: "removed: plotter" in site.kea.run("journalctl"),
+             "the removal is not logged", LIMIT)
+    site.follow("EVERYDAY 3.1")
+    for server in map(site.host, SERVERS):
+        assert "192.0.2.25" in holds(server, "plotter.example.org")
+
+
 def write_metrics(site):
     """Follows MONITORING 2 until the node exporter has the file."""
     _, setting, commands, *_ = guide.section("MONITORING 2")
@@ -106,7 +115,8 @@ def check_removal(site, old_host):
             assert "_ddns-mux" not in server.run(f"pdnsutil list-zone {zone}")
 
 
-@follows("MAINTENANCE 5.2", "MAINTENANCE 5.3", checks_itself=True)
+@follows("EVERYDAY 3.1", "MAINTENANCE 5.2", "MAINTENANCE 5.3",
+         checks_itself=True)
 def test_site_heals_by_itself_until_it_is_removed(booted):
     site = booted
     site.kea.systemd.install_from_source(
@@ -116,6 +126,7 @@ def test_site_heals_by_itself_until_it_is_removed(booted):
     follow_readme(site)
     assert timer_after_installation(site) == ["enabled", "active"]
     desk = check_outage_is_healed(site)
+    check_record_is_got_back(site)
     check_site(site)
     check_removal(site, desk)
 

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Adds, replaces and restores name servers from dumps (doc/MAINTENANCE.md 1.3),
-while a real Unbound resolves the static names."""
+"""Adds, replaces and restores name servers (doc/MAINTENANCE.md 1.3), while a
+real Unbound resolves the static names."""
 import contextlib
 import itertools
 import re
@@ -16,7 +16,7 @@ from harness.guides.guide_site import (ADDRESSES, GUIDE_ZONES, MUX_CONF,
                                        compare, follows, set_up, with_settings)
 from harness.guides.hosts import LIMIT
 from harness.guides.server_steps import (ServerSteps, add_server,
-                                         install_powerdns)
+                                         install_powerdns, one_more_target)
 from harness.guides.site_check import (VALID, VALID_DENIAL, answer, answers,
                                        verdicts)
 from harness.wait import eventually, wait_for
@@ -151,7 +151,7 @@ class Replacement:
             self.do(*first_blocks, *self.steps.set_up)
             if self.is_signed and self.program != "pdns":
                 self.sign()
-            self.do(*self.steps.dump("ns1", self.program))
+            self.do(*self.steps.dump("ns1"))
             self.change_leases()
             for command in load.commands:
                 self.do(load._replace(commands=[command]))
@@ -172,8 +172,7 @@ class Replacement:
         """Dumps ns2, and copies the files to each of these hosts."""
         compare(self.site)
         for name in receivers:
-            for block in ServerSteps(name, self.program).dump(
-                    "ns2", self.program):
+            for block in ServerSteps(name, self.program).dump("ns2"):
                 self.site.do(block)
 
     def load_damaged_dump(self):
@@ -243,7 +242,7 @@ def test_bind_is_restored_without_inline_signing(empty_site):
     compare(site)
     site.host("ns1").directory = "/root"  # the signing has left it
     steps = ServerSteps("ns1", "bind")
-    signing.do(*steps.dump("ns2", "bind"))
+    signing.do(*steps.dump("ns2"))
     site.edit(BIND_CONF, lambda old: old.replace("signing yes", "signing no"),
               "ns1")
     signing.do(steps.load, steps.reload)
@@ -266,23 +265,40 @@ def test_empty_server_denies_names_until_it_is_filled(empty_site):
     eventually(lambda: answers(server, STATIC), STATIC)
 
 
-@follows("MAINTENANCE 1.2", "MAINTENANCE 1.3", "MAINTENANCE 1.5", "SERVERS 1.1",
-         servers=("pdns-1", "pdns-2", "bind", "knot"))
-def test_dump_suits_another_program(empty_site):
-    site = set_up(empty_site)
-    add_static_names(site, "pdns-1")
-    add_server(site, "knot", "knot")
-    site.take(guide.section("MAINTENANCE 1.2")[-1])  # for other hosts than ns1
-    add_server(site, "bind", "bind", "knot", "knot")
-    without_pdns_3 = site.kea.run(f"cat {MUX_CONF}")
-    site.take(ServerSteps("pdns-3").create_zones)  # which the guide forbids
-    site.take(ServerSteps("pdns-3").copy)  # from kea instead
-    add_server(site, "pdns-3", "pdns", "bind", "bind")
-    assert not site.find_log("new or empty")
-    for name in "bind", "knot", "pdns-3":
+@pytest.mark.parametrize("has_dumps", [False, True], ids=["empty", "dumps"])
+@follows("MAINTENANCE 1.5", servers=("pdns-1", "pdns-2", "bind", "knot"))
+def test_server_of_each_program_is_added(empty_site, has_dumps):
+    """Each server gets the dumps of the previous one."""
+    site, working = set_up(empty_site), "pdns-1"
+    add_static_names(site, working)
+    for name, program in ("knot", "knot"), ("bind", "bind"), ("pdns-3", "pdns"):
+        without_pdns_3 = site.kea.run(f"cat {MUX_CONF}")
+        add_server(site, name, program, has_dumps and working)
         assert answers(site.host(name), STATIC) == STATIC
+        working = name
+    assert bool(site.find_log("new or empty")) != has_dumps
+    site.do(ServerSteps("pdns-3").publish)
+    compare(site)
+    for zone in GUIDE_ZONES:
+        assert "pdns-3" in site.kea.run(
+            f"ddns-muxctl record delete {zone} NS pdns-3.example.net")
     site.kea.write(MUX_CONF, without_pdns_3)
     site.follow("MAINTENANCE 1.5")
+
+
+@follows("MAINTENANCE 1.2", "MAINTENANCE 1.3", "SERVERS 1.1",
+         servers=("pdns-1", "pdns-2", "pdns-3"))
+def test_repair_works_at_each_step_of_adding_a_server(empty_site):
+    """The timer reads the file, which has the server before the daemon does."""
+    site, steps = set_up(empty_site), ServerSteps("pdns-3")
+    site.host("pdns-3")
+    with site.serving_dhcp():
+        for block in (steps.key, steps.entry, *steps.set_up, steps.create,
+                      steps.reload, steps.publish):
+            site.do(block, one_more_target)
+            site.kea.run("ddns-muxctl leases --repair --yes")
+    site.follow("MAINTENANCE 1.2")
+    site.undone.clear()  # the other tests here load dumps, and run BIND
 
 
 @pytest.mark.parametrize("name, working", [("pdns-2", "pdns-1"),
@@ -318,7 +334,7 @@ def test_stopped_knot_gets_its_own_dump_a_day_later(empty_site):
     KnotSigning(site).adopt()
     site.undone.clear()  # the steps of signing
     add_static_names(site, "ns1")
-    for block in steps.dump("ns1", "knot"):
+    for block in steps.dump("ns1"):
         site.do(block)
     for source in "ns2", "ns1":
         site.edit(MUX_CONF, lambda old, source=source: with_settings(

@@ -28,16 +28,22 @@ def moved(block, example, name):
 
 class ServerSteps:
     """The blocks for the host `name`, which runs "pdns", "bind" or "knot". In
-    the order of the steps, they are key, entry, the list set_up, copy, load and
-    reload. Only PowerDNS has create_zones, for a site without records."""
+    the order of the steps, they are key, entry, the list set_up, create, copy,
+    load, reload and publish. Only PowerDNS has create_zones, for a site without
+    records."""
 
     def __init__(self, name, program="pdns"):
         self.name = name
         example = "pdns-3" if program == "pdns" else program
-        key, entry, copy, *loads, reload = guide.section("MAINTENANCE 1.3")
+        (key, entry, database, files, copy, *loads, reload,
+         self.publish) = guide.section("MAINTENANCE 1.3")
         self.key, self.entry, self.copy, self.reload = (
             moved(block, "pdns-3", name)
             for block in (key, entry, copy, reload))
+        if program == "knot":
+            files = guide.renamed(files, bind="knot", named="knot")
+        self.create = moved(database if program == "pdns" else files, example,
+                            name)
         self.load = moved(dict(zip(SET_UP_SECTIONS, loads))[program], example,
                           name)
         self.set_up = [moved(block, example, name)
@@ -45,14 +51,11 @@ class ServerSteps:
         if program == "pdns":
             self.create_zones = self.set_up.pop()
 
-    def dump(self, working="pdns-1", program="pdns"):
-        """Returns the blocks of step 3, for a working server with a program."""
-        listing, transfer = guide.section("MAINTENANCE 1.2")
-        if program == "pdns":
-            return [guide.renamed(block, **{"pdns-1": working})
-                    for block in (listing, self.copy)]
-        return [moved(transfer, "ns1", working),
-                guide.renamed(self.copy, **{"pdns-1": "kea"})]
+    def dump(self, working="pdns-1"):
+        """Returns the blocks of step 4 that get the dumps of a server."""
+        block, = guide.section("MAINTENANCE 1.2")
+        return [guide.renamed(block, **{"zone >": f"zone {working} >"}),
+                self.copy]
 
 
 def install_powerdns(site, name):
@@ -62,10 +65,11 @@ def install_powerdns(site, name):
         site.do(block)
 
 
-def add_server(site, name, program, *working):
-    """Takes all five steps. working has the arguments of ServerSteps.dump()."""
+def add_server(site, name, program, working=None):
+    """Takes the steps up to the reload. The server starts with empty zones, or
+    with dumps of the server `working`."""
     steps = ServerSteps(name, program)
+    zones = [*steps.dump(working), steps.load] if working else [steps.create]
     site.host(name)  # boots it, since a real ssh would not
-    for block in (steps.key, steps.entry, *steps.set_up, *steps.dump(*working),
-                  steps.load, steps.reload):
+    for block in steps.key, steps.entry, *steps.set_up, *zones, steps.reload:
         site.do(block, one_more_target)

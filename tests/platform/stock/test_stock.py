@@ -122,7 +122,7 @@ def test_guides_work_through_a_reboot(stock):
         install_powerdns(stock, name)
     follow_readme(stock)
     add_server(stock, "bind", "bind")
-    add_server(stock, "knot", "knot", "bind", "bind")
+    add_server(stock, "knot", "knot", "bind")
     reload_daemons(stock)
     check_new_lease(stock, "reloaded", ALL_SERVERS)
     reboot_all(stock)
