@@ -146,6 +146,15 @@ conf_is_record_key(const struct conf_client *key)
 }
 
 bool
+conf_has_competing_keys(const struct conf *conf)
+{
+	if (conf->nclients != 2)
+		return conf->nclients > 2;
+	return !conf_is_record_key(&conf->clients[0]) &&
+	       !conf_is_record_key(&conf->clients[1]);
+}
+
+bool
 conf_is_updatable(const struct conf *conf, const struct name *zone)
 {
 	size_t i;

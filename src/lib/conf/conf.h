@@ -291,6 +291,9 @@ void conf_diff(const struct conf *old, const struct conf *new,
 /* Sets *zones to the names in sync_zones and in all "zones", except the root.
  * The caller frees zones->names. Returns false if out of memory. */
 bool conf_list_zones(const struct conf *conf, struct zone_set *zones);
+/* Returns whether there are several client keys besides CONF_RECORD_KEY. Only
+ * then is each limited to a share of the daemon's resources. */
+bool conf_has_competing_keys(const struct conf *conf);
 /* Returns whether the "zones" of some client key, other than CONF_RECORD_KEY,
  * cover this zone. */
 bool conf_is_updatable(const struct conf *conf, const struct name *zone);

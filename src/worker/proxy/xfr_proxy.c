@@ -384,7 +384,7 @@ xfr_proxy_has_capacity(struct xfr_proxy *proxy, const struct conf_client *key,
 		    targets_contain_all(targets, job->targets);
 	}
 	return find_idle(proxy) != NULL &&
-	       (conf->nclients == 1 ||
+	       (!conf_has_competing_keys(conf) ||
 		   inflight_by_key < XFR_PROXY_THREADS / 2) &&
 	       (targets_count(targets) == conf->ntargets ||
 		   inflight_by_targets < XFR_PROXY_THREADS / 2);

@@ -47,7 +47,7 @@ reserve_entries(struct name_table *table, struct update *update)
 	size_t wanted = update_count_records(&update->req->msg);
 
 	/* Do not limit a sole key, which has no other key to starve. */
-	if (table->conf->nclients == 1)
+	if (!conf_has_competing_keys(table->conf))
 		return true;
 	if (!share_allows(table->key_entries[update->key], wanted,
 		table->order.capacity - table->entries))
