@@ -246,63 +246,92 @@ has_line(const struct record_lines *set, char *const *line)
 				     sizeof(*line), compare_lines) != NULL;
 }
 
-/* Sets records->differing_type from the first record that some target lacks,
- * and records->with_record. */
-static void
-find_difference(struct lookup_records *records)
+/* The bookkeeping records of a name on each target. */
+struct bookkeeping {
+	struct marker markers[CONF_TARGETS_MAX];
+	struct stamp stamps[CONF_TARGETS_MAX];
+	target_set editing; /* have the right to edit */
+};
+
+/* Returns the targets with the highest version of a type (doc/design/SYNC.md 2,
+ * rule 1). There are none among unrelated copies. */
+static target_set
+find_newest(const struct bookkeeping *books, target_set targets, uint16_t type)
 {
-	char type[TYPE_TEXT_MAX];
-	size_t t, other, i;
-
-	TARGETS_FOREACH (t, records->having) {
-		for (i = 0; i < records->targets[t].count; i++) {
-			char *const *line = &records->targets[t].lines[i];
-
-			records->with_record = TARGETS_EMPTY;
-			TARGETS_FOREACH (other, records->authoritative) {
-				if (has_line(&records->targets[other], line))
-					targets_add(&records->with_record,
-					    other);
-			}
-			if (records->with_record != records->authoritative &&
-			    sscanf(*line, "%*s %9s", type) == 1 &&
-			    type_from_text(type, &records->differing_type))
-				return;
-		}
-	}
-}
-
-/* Sets records->newest, by the versions of the type that differs
- * (doc/design/SYNC.md 2, rule 1). */
-static void
-find_newest(struct lookup_records *records, const struct stamp *stamps,
-    const struct marker *markers)
-{
+	target_set newest = TARGETS_EMPTY;
 	uint64_t highest = VERSION_NONE;
 	struct marker top;
 	size_t t;
 
-	/* Sync leaves unrelated copies alone. */
-	if (!marker_max(markers, records->authoritative, &top))
-		return;
-	TARGETS_FOREACH (t, records->authoritative) {
-		struct stamp held =
-		    version_held(&stamps[t], markers[t].synced, top.purged);
-		uint64_t version = version_of(&held, records->differing_type);
+	if (!marker_max(books->markers, targets, &top))
+		return TARGETS_EMPTY;
+	TARGETS_FOREACH (t, targets) {
+		struct stamp held = version_held(&books->stamps[t],
+		    books->markers[t].synced, top.purged);
+		uint64_t version = version_of(&held, type);
 
 		if (version > highest)
-			records->newest = TARGETS_EMPTY;
+			newest = TARGETS_EMPTY;
 		highest = version_max(highest, version);
 		if (version == highest)
-			targets_add(&records->newest, t);
+			targets_add(&newest, t);
+	}
+	return newest;
+}
+
+static struct lookup_difference
+judge_line(const struct lookup_records *records,
+    const struct bookkeeping *books, char *const *line)
+{
+	struct lookup_difference found = {.fate = FATE_NONE};
+	target_set having = TARGETS_EMPTY, newest;
+	char type[TYPE_TEXT_MAX];
+	bool is_edit;
+	size_t t;
+
+	TARGETS_FOREACH (t, records->having) {
+		if (has_line(&records->targets[t], line))
+			targets_add(&having, t);
+	}
+	if (having == records->authoritative ||
+	    sscanf(*line, "%*s %9s", type) != 1 ||
+	    !type_from_text(type, &found.type))
+		return found;
+	newest = find_newest(books, records->authoritative, found.type);
+	is_edit = targets_overlap(newest, having) &&
+		  !targets_contain_all(having, newest);
+	found.winner =
+	    targets_first(is_edit ? newest & books->editing : newest);
+	found.holder = targets_first(is_edit ? newest & having : having);
+	if (found.winner == TARGET_NONE)
+		found.fate = FATE_CONFLICT;
+	else if (targets_contain(having, found.winner))
+		found.fate = FATE_COPIED;
+	else
+		found.fate = is_edit ? FATE_EDITED_AWAY : FATE_OUTDATED;
+	return found;
+}
+
+static void
+find_difference(struct lookup_records *records, const struct bookkeeping *books)
+{
+	size_t t, i;
+
+	TARGETS_FOREACH (t, records->having) {
+		for (i = 0; i < records->targets[t].count; i++) {
+			struct lookup_difference found = judge_line(records,
+			    books, &records->targets[t].lines[i]);
+
+			if (found.fate > records->difference.fate)
+				records->difference = found;
+		}
 	}
 }
 
 static void
 query_bookkeeping(struct session *session, struct lookup_records *records)
 {
-	struct marker markers[CONF_TARGETS_MAX] = {0};
-	struct stamp stamps[CONF_TARGETS_MAX] = {0};
+	struct bookkeeping books = {.editing = TARGETS_EMPTY};
 	uint64_t version = 0;
 	size_t t;
 
@@ -311,25 +340,26 @@ query_bookkeeping(struct session *session, struct lookup_records *records)
 	if (session->zone == NULL)
 		return;
 	TARGETS_FOREACH (t, records->authoritative) {
-		if (!session_query_marker(session, t, &markers[t]))
-			markers[t] = (struct marker){.lineage = 0};
-		if (!marker_exists(&markers[t]) ||
-		    !session_query_stamp(session, t, &records->name,
-			&stamps[t]))
-			stamps[t].count = 0;
-		if (version_is_pin(&stamps[t]))
+		struct marker *marker = &books.markers[t];
+		struct stamp *stamp = &books.stamps[t];
+
+		if (!session_query_marker(session, t, marker)) {
+			*marker = (struct marker){.lineage = 0};
+			continue;
+		}
+		if (!session_query_stamp(session, t, &records->name, stamp))
+			stamp->count = 0;
+		if (version_is_pin(stamp))
 			targets_add(&records->pinned, t);
-		if (markers[t].has_edit_right)
-			targets_add(&records->editing, t);
-		version =
-		    version_max(version, find_change(&stamps[t], &markers[t]));
+		if (marker->has_edit_right)
+			targets_add(&books.editing, t);
+		version = version_max(version, find_change(stamp, marker));
 	}
 	records->is_edited = version_is_edit(version);
 	if (!records->is_edited)
 		records->changed_s =
 		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
-	find_difference(records);
-	find_newest(records, stamps, markers);
+	find_difference(records, &books);
 }
 
 void
@@ -383,21 +413,6 @@ lookup_records_are_equal(const struct lookup_records *records)
 			return false;
 	}
 	return true;
-}
-
-size_t
-lookup_records_find_extra(const struct lookup_records *records, size_t target)
-{
-	size_t t, i;
-
-	TARGETS_FOREACH (t, records->having) {
-		for (i = 0; i < records->targets[t].count; i++) {
-			if (!has_line(&records->targets[target],
-				&records->targets[t].lines[i]))
-				return t;
-		}
-	}
-	return TARGET_NONE;
 }
 
 bool

@@ -15,6 +15,24 @@ struct record_lines {
 	size_t count;
 };
 
+/* What sync will do with a record that some target lacks, from the least to the
+ * most urgent (doc/design/SYNC.md 2, rules 5 and 6). */
+enum lookup_fate {
+	FATE_NONE, /* no such record */
+	FATE_COPIED,
+	FATE_CONFLICT,
+	FATE_OUTDATED, /* removed, because its target has missed a change */
+	FATE_EDITED_AWAY /* removed, because the edit source lacks it */
+};
+
+/* The most urgent of the records that some target lacks. */
+struct lookup_difference {
+	enum lookup_fate fate;
+	uint16_t type;
+	size_t holder; /* a target that has it */
+	size_t winner; /* whose RRset is copied; TARGET_NONE in a conflict */
+};
+
 /* The records of one name on each target. The caller sets name, and zeroes the
  * rest. */
 struct lookup_records {
@@ -35,13 +53,7 @@ struct lookup_records {
 	uint64_t changed_s; /* Unix time of the last update; 0: unknown */
 	bool is_edited; /* the last change was an edit by hand instead */
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
-	target_set editing; /* have the right to edit (rule 7) */
-
-	/* If the targets of a synced zone differ: the first record in which
-	 * they do. Both sets are within "authoritative". */
-	uint16_t differing_type;
-	target_set with_record;
-	target_set newest; /* have the highest version of that type */
+	struct lookup_difference difference; /* if the targets differ */
 };
 
 /*
@@ -56,10 +68,6 @@ void lookup_records_query(struct session *session,
 void lookup_records_free(struct lookup_records *records);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
-/* Returns the first target with a record that this one lacks, or TARGET_NONE.
- */
-size_t lookup_records_find_extra(const struct lookup_records *records,
-    size_t target);
 /* Returns whether the name has this address on the first target that has any
  * records for it. */
 bool lookup_records_have_address(const struct lookup_records *records,
