@@ -18,7 +18,7 @@
 struct dump {
 	FILE *out;
 	struct name marker; /* its owner; len 0: the zone's name is too long */
-	bool has_soa;
+	bool has_soa, has_marker;
 	bool is_signed_on_the_fly;
 	char line[RR_TEXT_MAX];
 };
@@ -86,8 +86,10 @@ add_record(struct session *session, size_t target, const struct rr *received,
 		    name_text(&rr.owner, dump->line));
 		return;
 	}
-	if (rr.type == TYPE_TXT && name_eq(&rr.owner, &dump->marker))
+	if (rr.type == TYPE_TXT && name_eq(&rr.owner, &dump->marker)) {
 		rr.rdata = metadata_for_dump(rr.rdata, marker);
+		dump->has_marker = true;
+	}
 	sbuf_init(&line, dump->line, sizeof(dump->line));
 	if (!add_powerdns_record(&line, &rr))
 		zone_line_add(&line, &rr);
@@ -96,9 +98,11 @@ add_record(struct session *session, size_t target, const struct rr *received,
 		session_fail(session, target, "out of memory");
 }
 
-/* Prints a target's copy. Returns false after printing an error instead. */
+/* Prints a target's copy. Returns false after printing an error instead. One
+ * that the daemon still takes to be in sync may have been replaced since. */
 static bool
-print_copy(struct session *session, const struct name *zone, size_t target)
+print_copy(struct session *session, const struct name *zone, size_t target,
+    bool is_in_sync)
 {
 	static struct dump dump;
 	struct session_receiver receiver = {
@@ -107,7 +111,7 @@ print_copy(struct session *session, const struct name *zone, size_t target)
 	size_t len = 0;
 
 	session_begin(session, zone, targets_only(target));
-	dump.has_soa = dump.is_signed_on_the_fly = false;
+	dump.has_soa = dump.has_marker = dump.is_signed_on_the_fly = false;
 	if (zone->len <= CONF_SYNC_ZONE_LEN_MAX)
 		dump.marker = metadata_owner(zone, NULL);
 	dump.out = open_memstream(&text, &len);
@@ -115,6 +119,11 @@ print_copy(struct session *session, const struct name *zone, size_t target)
 		session_read_zone(session, &receiver);
 	if (dump.out == NULL || fclose(dump.out) != 0)
 		session_fail(session, target, "out of memory");
+	if (!targets_is_empty(session->targets) && is_in_sync &&
+	    conf_is_synced(session->conf, zone) && !dump.has_marker)
+		session_fail(session, target,
+		    "it has lost its bookkeeping records; run \"ddns-muxctl "
+		    "wait\"");
 	if (targets_is_empty(session->targets))
 		(void)ctl_client_fail(session->conf->targets[target].name,
 		    session->errors[target]);
@@ -141,7 +150,8 @@ dump_named(struct session *session, const struct name *zone, const char *name)
 	if (targets_contain(known.behind, index) && conf_is_synced(conf, zone))
 		return ctl_client_fail(name, "it is behind; run \"ddns-muxctl "
 					     "wait\", or name another target");
-	if (!print_copy(session, zone, index))
+	if (!print_copy(session, zone, index,
+		targets_contain(known.in_sync, index)))
 		return EXIT_CTL_ERROR;
 	if (!targets_contain(known.in_sync, index))
 		(void)ctl_client_fail(name, "warning: not known to be in sync");
@@ -165,7 +175,7 @@ dump_any(struct session *session, const struct name *zone)
 	while (!targets_is_empty(left)) {
 		if (!targets_contain(left, target))
 			target = targets_first(left);
-		if (print_copy(session, zone, target))
+		if (print_copy(session, zone, target, true))
 			return 0;
 		targets_remove(&left, target);
 	}

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "lib/base/mono.h"
+#include "lib/dns/typed_name.h"
 #include "lib/os/signals.h"
 #include "lib/request/route.h"
 #include "muxctl/ctl_client.h"
@@ -12,7 +13,6 @@
 #include "muxctl/record/typed_change.h"
 #include "muxctl/record/zone_line.h"
 #include "muxctl/record_key.h"
-#include "lib/dns/typed_name.h"
 #include "sync/io/change_log.h"
 
 #define ATTEMPTS_MAX 8 /* concurrent updates make guards fail */
@@ -31,11 +31,11 @@ struct run {
 	char owner[NAME_TEXT_MAX];
 	struct ctl_targets known;
 	target_set targets; /* of the zone */
-	target_set pinned;
 	struct node_reader reader;
 	struct node before, after;
 	struct daemon_update update;
 	struct change_log log;
+	bool has_reported; /* a record */
 	struct sbuf message;
 	char message_buf[MESSAGE_SIZE], line[RR_TEXT_MAX];
 };
@@ -64,7 +64,7 @@ describe_target(const struct run *run, size_t target)
 		return "disabled, or added since the last reload";
 	if (!targets_contain(run->known.up, target))
 		return "down";
-	if (targets_contain(run->pinned, target))
+	if (targets_contain(run->reader.pinned, target))
 		return "in conflict at this name";
 	return run->session->errors[target][0] != '\0'
 		   ? run->session->errors[target]
@@ -178,10 +178,10 @@ check_copies(struct run *run)
 static bool
 check_pins(struct run *run)
 {
-	size_t pinned =
-	    targets_first(run->pinned & change_find_affected(&run->before));
-	size_t other =
-	    targets_first(targets_without(run->before.copies, run->pinned));
+	size_t pinned = targets_first(run->reader.pinned &
+				      change_find_affected(&run->before));
+	size_t other = targets_first(targets_without(run->before.copies,
+	    run->reader.pinned));
 	char zone[TYPED_NAME_WORD_MAX], name[TYPED_NAME_WORD_MAX];
 	char word[CONF_TARGET_WORD_MAX];
 
@@ -219,15 +219,17 @@ plan_change(struct run *run)
 	    change->rr.type == TYPE_A || change->rr.type == TYPE_AAAA;
 	const char *error;
 
-	run->pinned = node_reader_find_pinned(&run->reader);
+	node_reader_read_stamps(&run->reader);
 	node_reader_read(&run->reader, run->targets, &run->before);
 	if (!check_copies(run))
 		return false;
 	if (is_delegated(run) && !is_glue)
 		return fail(run, "delegated to other name servers; make the "
 				 "change there");
-	change_choose_ttl(change, &run->before,
-	    conf_edit_source(run->conf, &change->zone));
+	if (run->reader.is_below_dname && change->verb != CHANGE_DELETE)
+		return fail(run, "a DNAME record above it hides it; change the "
+				 "name to which that leads");
+	change_choose_ttl(change, &run->before, run->reader.newest);
 	if (!change_plan(change, &run->before))
 		return fail(run, "the name has too many records; delete some");
 	error = change_check_plan(change, &run->before);
@@ -239,7 +241,7 @@ write_update(struct run *run, bool is_guarded)
 {
 	struct builder *builder = &run->update.builder;
 	const struct node *node = &run->before;
-	target_set able = targets_without(node->copies, run->pinned);
+	target_set able = targets_without(node->copies, run->reader.pinned);
 	target_set enabled = run->targets & run->known.enabled;
 	bool is_needless = is_guarded && node->copies == run->targets &&
 			   targets_is_empty(change_find_affected(node));
@@ -300,6 +302,7 @@ report_records(struct run *run, const char *event, bool is_removal)
 		if (is_first)
 			printf("; %s:\n", event);
 		is_first = false;
+		run->has_reported = true;
 		print_record(run, &rr);
 	}
 	log_drain();
@@ -312,10 +315,12 @@ print_notes(const struct run *run)
 	bool has_lease =
 	    !targets_is_empty(node_having(&run->before, TYPE_DHCID));
 
-	if (targets_is_empty(change_find_affected(&run->before)))
+	if (!run->has_reported)
 		puts("; nothing changed");
 	else if (has_lease && change_makes_static(change))
-		printf("; %s is now a static name\n", run->owner);
+		printf("; %s is now a static name\n; Kea can still lease its "
+		       "addresses to others, unless you reserve them\n",
+		    run->owner);
 	else if (has_lease && change->rr.type != TYPE_DHCID)
 		printf("; this is the name of a DHCP client, so Kea can undo "
 		       "the change\n");
@@ -365,25 +370,35 @@ verify(struct run *run)
 	sbuf_add(&run->message, "the change does not show on");
 	TARGETS_FOREACH (t, lacking)
 		sbuf_addf(&run->message, " %s", run->conf->targets[t].name);
-	sbuf_add(&run->message, "; see \"ddns-muxctl status\" and the server's "
-				"log, and repeat the command");
+	sbuf_add(&run->message, "; see \"ddns-muxctl status\", and the log of "
+				"that server, which may have refused it");
 	(void)fail(run, run->message.text);
 	return EXIT_INCOMPLETE;
 }
 
-/* Some targets may have applied an update that has failed. */
+static void
+report_possible_change(struct run *run)
+{
+	report_records(run, "possibly removed", true);
+	report_records(run, "possibly added", false);
+}
+
+/* Returns whether no target has applied an update that has failed. */
+static bool
+is_untouched(struct run *run)
+{
+	return find_lacking(run, 0) == change_find_affected(&run->before);
+}
+
 static int
 report_failure(struct run *run, const struct forward_response *response)
 {
 	bool has_response = response->kind != FORWARD_NO_RESPONSE;
-	bool is_untouched =
-	    has_response && response->rcode != RCODE_SERVFAIL &&
-	    find_lacking(run, 0) == change_find_affected(&run->before);
+	bool is_rejected = has_response && response->rcode != RCODE_SERVFAIL &&
+			   is_untouched(run);
 
-	if (!is_untouched) {
-		report_records(run, "possibly removed", true);
-		report_records(run, "possibly added", false);
-	}
+	if (!is_rejected)
+		report_possible_change(run);
 	if (!has_response)
 		sbuf_add(&run->message, "no response from ddns-mux");
 	else if (response->kind != FORWARD_VALID)
@@ -394,7 +409,7 @@ report_failure(struct run *run, const struct forward_response *response)
 	sbuf_add(&run->message, "; reload if you have changed the "
 				"configuration, or see \"ddns-muxctl status\"");
 	(void)fail(run, run->message.text);
-	return is_untouched ? EXIT_CTL_ERROR : EXIT_INCOMPLETE;
+	return is_rejected ? EXIT_CTL_ERROR : EXIT_INCOMPLETE;
 }
 
 static int
@@ -408,7 +423,8 @@ report(struct run *run, const struct forward_response *response)
 	(void)fflush(stdout);
 	signals_unblock();
 	/* A pass ends any conflict that is gone, and fills the other copies. */
-	if (!node_is_uniform(&run->before) || !targets_is_empty(run->pinned))
+	if (!node_is_uniform(&run->before) ||
+	    !targets_is_empty(run->reader.pinned))
 		ctl_targets_verify(run->conf, &run->change.zone);
 	return verify(run);
 }
@@ -444,8 +460,8 @@ make_change(struct run *run)
 		if (!plan_change(run))
 			return EXIT_CTL_ERROR;
 		digest = node_digest(&run->before);
-		is_guarded = node_is_uniform(&run->before) &&
-			     targets_is_empty(run->pinned) &&
+		is_guarded = change_can_guard(&run->before) &&
+			     targets_is_empty(run->reader.pinned) &&
 			     (attempt == 0 || digest != previous);
 		if (!write_update(run, is_guarded))
 			return EXIT_CTL_ERROR;
@@ -454,6 +470,10 @@ make_change(struct run *run)
 		response = daemon_update_send(&run->update, timeout_us);
 		if (!is_guarded || !has_failed_guard(&response))
 			return report(run, &response);
+		/* Without sync, the guards can fail on some targets only. */
+		if (!conf_is_synced(run->conf, &run->change.zone) &&
+		    !is_untouched(run))
+			report_possible_change(run);
 		signals_unblock();
 	}
 	(void)fail(run, "its records keep changing; repeat the command");
@@ -479,6 +499,8 @@ cmd_record_run(struct session *session, char *const *operands, const char *user)
 	log_to_syslog();
 	if (prepare(run, operands))
 		status = make_change(run);
+	if (status == EXIT_CTL_ERROR && run->has_reported)
+		status = EXIT_INCOMPLETE;
 	node_clear(&run->before);
 	node_clear(&run->after);
 	change_log_free(&run->log);

@@ -66,6 +66,7 @@ enum rcode {
 #define TYPE_DHCID 49
 #define TYPE_NSEC3 50
 #define TYPE_NSEC3PARAM 51
+#define TYPE_TLSA 52
 #define TYPE_CDS 59
 #define TYPE_CDNSKEY 60
 #define TYPE_CSYNC 62

@@ -172,8 +172,9 @@ typed_name_advice(enum typed_name_error error, const char *text,
 	    [TYPED_SPACE] = "remove the white space around it",
 	    [TYPED_NOT_ASCII] = "use only ASCII; write an international name "
 				"in its form with \"xn--\"",
-	    [TYPED_NETWORK] = "this is an address; give a name or, for a zone, "
-			      "a network such as 192.0.2.0/24",
+	    [TYPED_NETWORK] =
+		"this is neither a name nor, for a zone, a network such as "
+		"192.0.2.0/24",
 	    [TYPED_WILDCARD_ZONE] = "give the name of a zone without \"*\"",
 	    [TYPED_PARTIAL_WILDCARD] = "\"*\" must be a whole label, as in "
 				       "\"*.example.org\"",

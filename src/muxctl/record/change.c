@@ -4,6 +4,10 @@
 #include "lib/conf/conf.h"
 #include "lib/dns/rdata.h"
 
+/* Twice as many are within a key's default max_records. */
+#define GUARDED_RECORDS_MAX 120
+#define GUARDED_LEN_MAX 16384 /* octets of RDATA */
+
 static bool
 is_at_apex(const struct change *change)
 {
@@ -151,6 +155,10 @@ change_check(const struct change *change)
 	if (is_at_apex(change) && is_adding(change, TYPE_CNAME))
 		return "the name of a zone cannot be an alias; give it an "
 		       "address instead";
+	if (is_adding(change, TYPE_NS) &&
+	    memcmp(change->rr.owner.data, "\1*", 2) == 0)
+		return "a wildcard cannot be delegated; give a name without "
+		       "\"*\"";
 	return NULL;
 }
 
@@ -269,6 +277,18 @@ is_plain_addition(const struct change *change, const struct node *node)
 			return false;
 	}
 	return change->verb == CHANGE_ADD;
+}
+
+bool
+change_can_guard(const struct node *node)
+{
+	const struct node_record *record;
+	size_t len = 0;
+
+	NODE_FOREACH (record, node)
+		len += record->len;
+	return node_is_uniform(node) && node->count <= GUARDED_RECORDS_MAX &&
+	       len <= GUARDED_LEN_MAX;
 }
 
 void

@@ -47,7 +47,10 @@ const char *change_check(const struct change *change);
  * than it says (RFC 2136 3.4.2), as a static text, or NULL. */
 const char *change_check_plan(const struct change *change,
     const struct node *node);
-/* Adds the prerequisites that the name is still as in a uniform node, as far as
+/* Returns whether a node's copies are equal, and small enough for a message to
+ * have their records twice. */
+bool change_can_guard(const struct node *node);
+/* Adds the prerequisites that the name is still as in such a node, as far as
  * the planned change depends on that (RFC 2136 2.4). */
 void change_add_guards(const struct change *change, const struct node *node,
     struct builder *builder);

@@ -133,11 +133,11 @@ static bool
 query_type(struct reading *reading, size_t target, uint16_t type,
     bool *has_answer)
 {
+	const struct name *owner = &reading->change->rr.owner;
 	struct response response;
 	struct rr rr;
 
-	if (!query(reading->session, target, &reading->change->rr.owner, type,
-		&response)) {
+	if (!query(reading->session, target, owner, type, &response)) {
 		reading->reader->is_delegated |=
 		    DNS_RCODE(response.msg.flags) == RCODE_NOERROR &&
 		    response.msg.counts[MSG_AUTHORITY] > 0;
@@ -145,6 +145,9 @@ query_type(struct reading *reading, size_t target, uint16_t type,
 	}
 	while (next_answer(&response, &rr)) {
 		*has_answer = true;
+		reading->reader->is_below_dname |=
+		    rr.type == TYPE_DNAME && !name_eq(&rr.owner, owner) &&
+		    name_is_subdomain(owner, &rr.owner);
 		store_record(reading->session, target, &rr, reading);
 	}
 	return true;
@@ -248,21 +251,31 @@ node_reader_read(struct node_reader *reader, target_set targets,
 		node_forget(node, t);
 }
 
-target_set
-node_reader_find_pinned(const struct node_reader *reader)
+void
+node_reader_read_stamps(struct node_reader *reader)
 {
 	struct session *session = reader->session;
-	target_set pinned = TARGETS_EMPTY;
+	const struct rr *rr = &reader->change->rr;
+	size_t t, source = conf_edit_source(session->conf, session->zone);
+	uint64_t highest = VERSION_NONE;
 	struct stamp stamp;
-	size_t t;
 
+	reader->pinned = TARGETS_EMPTY;
+	reader->newest = source;
 	if (!conf_is_synced(session->conf, session->zone))
-		return TARGETS_EMPTY;
+		return;
 	TARGETS_FOREACH (t, session->targets) {
-		if (session_query_stamp(session, t, &reader->change->rr.owner,
-			&stamp) &&
-		    version_is_pin(&stamp))
-			targets_add(&pinned, t);
+		uint64_t version;
+
+		if (!session_query_stamp(session, t, &rr->owner, &stamp))
+			continue;
+		version = version_of(&stamp, rr->type);
+		if (version_is_pin(&stamp)) {
+			targets_add(&reader->pinned, t);
+		} else if (version > highest ||
+			   (version == highest && t == source)) {
+			highest = version;
+			reader->newest = t;
+		}
 	}
-	return pinned;
 }

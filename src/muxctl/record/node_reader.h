@@ -17,6 +17,11 @@ struct node_reader {
 	const struct change *change;
 	bool must_transfer; /* bypasses the query cache of PowerDNS */
 	bool is_delegated; /* a query has had a referral */
+	bool is_below_dname; /* a query has been redirected (RFC 6672 2.4) */
+	target_set pinned;
+	/* Has the highest version of the change's type. Among equals, it is the
+	 * edit source. It may be TARGET_NONE. */
+	size_t newest;
 };
 
 /* Returns the innermost zone that contains name, and is synced or served by one
@@ -28,8 +33,8 @@ struct name node_reader_find_zone(struct session *session,
  * these targets that have not failed. session->zone is the change's zone. */
 void node_reader_read(struct node_reader *reader, target_set targets,
     struct node *node);
-/* Returns the targets on which the change's name is pinned (doc/design/SYNC.md
- * 2, rule 8). */
-target_set node_reader_find_pinned(const struct node_reader *reader);
+/* Sets reader->pinned and reader->newest from the stamps of the change's name
+ * (doc/design/SYNC.md 2, rules 1 and 8). */
+void node_reader_read_stamps(struct node_reader *reader);
 
 #endif

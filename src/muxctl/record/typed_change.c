@@ -16,6 +16,8 @@
 #define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
 #define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
 #define PORT "port="
+#define SPF_IN_WORDS "\"v=spf1\" "
+#define DIGEST_TYPES 3
 
 struct parser {
 	struct change *change;
@@ -100,7 +102,9 @@ read_word(struct parser *parser)
 		if (c == '"' && !is_escaped)
 			is_quoted = !is_quoted;
 		is_escaped = c == '\\' && !is_escaped;
-		parser->word[len++] = is_among(c, BOUNDARY) ? ' ' : c;
+		if (is_among(c, BOUNDARY))
+			c = ' ';
+		parser->word[len++] = c;
 	}
 	parser->word[len] = '\0';
 	skip_blanks(parser);
@@ -292,9 +296,61 @@ convert_data(struct parser *parser, bool is_generic)
 		return true;
 	sbuf_addf(parser->error, "invalid data of type %s (%s); %s",
 	    type_text(type, text), error != NULL ? error : "malformed",
-	    type == TYPE_TXT ? "a string has at most 255 bytes"
-			     : "write it as in a zone file");
+	    type == TYPE_TXT
+		? "a string has at most 255 bytes, and \\ begins an escape"
+		: "write it as in a zone file");
 	return false;
+}
+
+/* Checks the length of a digest, which is easily cut off in a terminal. */
+static bool
+check_digest(const struct parser *parser)
+{
+	/* RFC 4255 3.1.2, RFC 6594 4.2, RFC 4034 A.2, RFC 6698 2.1.3 */
+	static const struct {
+		uint16_t type;
+		size_t offset; /* of the digest's type, which precedes it */
+		size_t lens[DIGEST_TYPES]; /* octets, by that type; 0: any */
+	} digests[] = {{TYPE_SSHFP, 1, {0, 20, 32}}, {TYPE_DS, 3, {0, 20, 32}},
+	    {TYPE_TLSA, 2, {0, 32, 64}}};
+	struct rd rdata = parser->change->rr.rdata;
+	size_t i, len = 0;
+
+	for (i = 0; i < sizeof(digests) / sizeof(digests[0]); i++) {
+		uint8_t digest_type;
+
+		if (digests[i].type != parser->change->rr.type)
+			continue;
+		(void)rd_bytes(&rdata, digests[i].offset);
+		digest_type = rd_u8(&rdata);
+		len = digest_type < DIGEST_TYPES ? digests[i].lens[digest_type]
+						 : 0;
+	}
+	if (len == 0 || len == rdata.end - rdata.pos)
+		return true;
+	sbuf_addf(parser->error,
+	    "this type of digest needs %zu digits; copy all of it", 2 * len);
+	return false;
+}
+
+/* Refuses data that is well-formed, but cannot work. */
+static bool
+check_meaning(const struct parser *parser)
+{
+	const char *data = parser->data.text;
+	uint16_t type = parser->change->rr.type;
+
+	/* Its strings are joined without spaces (RFC 7208 3.3). */
+	if (type == TYPE_TXT && !parser->has_quotes &&
+	    strncmp(data, SPF_IN_WORDS, strlen(SPF_IN_WORDS)) == 0)
+		return fail(parser,
+		    "an SPF record is one string; put it in quotes");
+	/* RFC 9460 7.1.1 */
+	if (zone_line_field(type, SIZE_MAX) == FIELD_SVC_PARAMS &&
+	    strstr(data, " no-default-alpn") != NULL &&
+	    strstr(data, " alpn=") == NULL)
+		return fail(parser, "no-default-alpn needs alpn; add that");
+	return check_digest(parser);
 }
 
 static bool
@@ -317,7 +373,9 @@ parse_data(struct parser *parser)
 	if (parser->nhex_digits % 2 != 0)
 		return fail(parser,
 		    "the number of hexadecimal digits is odd; check them");
-	return convert_data(parser, is_generic);
+	return convert_data(parser, is_generic) &&
+	       (is_generic || parser->change->verb == CHANGE_DELETE ||
+		   check_meaning(parser));
 }
 
 /* The words before the data */

@@ -7,9 +7,12 @@
 
 #include "lib/dns/rdata.h"
 
-#define TTL_WITH_UNIT_MAX 4 /* characters; ldns does not detect an overflow */
+/* Limits a TTL with units, whose overflow ldns does not detect. */
+#define TTL_WITH_UNIT_MAX 6 /* characters */
+#define TTL_DIGITS_MAX 3 /* before the first unit */
 #define BUFFER_SIZE 256 /* bytes at first; it grows */
 #define RDLENGTH_LEN 2
+#define CAA_FIELDS 3
 
 enum zone_line_field
 zone_line_field(uint16_t type, size_t index)
@@ -69,6 +72,7 @@ zone_line_parse_ttl(const char *text, uint32_t *ttl_s)
 		return true;
 	*ttl_s = ldns_str2period(text, &end);
 	return strlen(text) <= TTL_WITH_UNIT_MAX && *end == '\0' &&
+	       strspn(text, "0123456789") <= TTL_DIGITS_MAX &&
 	       strpbrk(text, "+-") == NULL;
 }
 
@@ -118,6 +122,9 @@ format_fields(const struct rr *rr, ldns_buffer *text)
 		is_ok = ldns_buffer_printf(text, " ") != -1 &&
 			ldns_rdf2buffer_str(text, ldns_rr_rdf(parsed, i)) ==
 			    LDNS_STATUS_OK;
+	/* ldns leaves out an empty value. */
+	if (is_ok && rr->type == TYPE_CAA && i < CAA_FIELDS)
+		is_ok = ldns_buffer_printf(text, " \"\"") != -1;
 	ldns_rr_free(parsed);
 	return is_ok && i > 0;
 }

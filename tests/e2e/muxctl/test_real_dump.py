@@ -88,6 +88,21 @@ def test_dump_comes_from_a_server_that_is_in_sync(rig):
     assert f"new.{FORWARD}" in dump(daemon, FORWARD, other.name).stdout
 
 
+def test_copy_that_has_just_been_emptied_is_passed_over(rig):
+    """The daemon has not noticed that yet, because the serial is the same."""
+    daemon, source, _ = rig.quick_start("pdns", "knot")
+    source.sql("DELETE FROM records WHERE type NOT IN ('SOA', 'NS')")
+    assert f"mail.{FORWARD}" in dump(daemon, FORWARD).stdout
+    assert not dump(daemon, FORWARD, source.name, status=3).stdout
+
+
+def test_empty_caa_value_is_loaded(rig):
+    daemon, _ = rig.start("knot", records='@ CAA 0 issue ""\n')
+    server = load(rig, "pdns", dump(daemon, FORWARD).stdout)
+    assert [row[2] for row in server.rows() if row[1] == "CAA"] == [
+        '0 issue ""']
+
+
 def test_server_that_missed_an_update_is_passed_over(rig):
     daemon, first, _ = rig.start("knot", "bind", sync_zones=[])
     with daemon.without(first):

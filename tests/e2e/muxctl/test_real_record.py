@@ -160,6 +160,8 @@ def test_refusals_change_nothing(rig):
             ("delete branch.{} NS", "has a DS record"),
             (f"add www.{{}} DS 1 13 2 {'ab' * 32}", "needs a delegation"),
             ("add x.branch.{} TXT x", "delegated"),
+            ("add x.old.{} A 192.0.2.9", "DNAME"),
+            ("add *.x.{} NS ns.example.net", "wildcard"),
             ("add x.{} DNAME example.net.", '"types"'),
             ("delete www.{} ''", "invalid type"),
             ("delete www.{} A ''", "data is missing"),
@@ -195,6 +197,16 @@ def test_cache_of_powerdns_hides_no_record(rig):
     assert_applied(rig, "delete mail")
 
 
+def test_removal_by_a_failed_attempt_is_reported(rig):
+    """Without sync, each server tests the prerequisites by itself."""
+    daemon, cached, _ = start(rig, "pdns", "knot", source=False, **PLAIN)
+    assert lookup(cached.port, "mail", "A").answer
+    cached.edit_name("delete-rrset", "mail", "A")
+    output = record(daemon, "delete mail.{} A")
+    assert "192.0.2.25" in output and UNCHANGED not in output
+    assert_applied(rig, "delete mail")
+
+
 def test_concurrent_changes_of_one_rrset_are_all_made(rig):
     daemon, *_ = start(rig, "pdns", "bind")
     for number in range(4):
@@ -204,6 +216,42 @@ def test_concurrent_changes_of_one_rrset_are_all_made(rig):
     with concurrent.futures.ThreadPoolExecutor(len(commands)) as pool:
         list(pool.map(lambda command: record(daemon, command), commands))
     assert_applied(rig, *(f"add acme 3600 TXT new{n}" for n in range(4)))
+
+
+def test_one_record_of_a_large_rrset_is_deleted(rig):
+    """With a third key, an update may have only 256 records."""
+    long = " ".join(['"' + "x" * 250 + '"'] * 140)
+    daemon, server = start(
+        rig, "knot", keys=[*KEYS, random_key("other.").config(types="A")],
+        records="long TXT short\n")
+    server.edit(f"add long 3600 TXT {long}",
+                *(f"add big 3600 A 10.0.0.{number}" for number in range(140)))
+    record(daemon, "delete big.{} A 10.0.0.1")
+    record(daemon, "delete long.{} TXT short")
+    assert len(data(server)) == 1 + 139 + 1
+
+
+def test_ttl_comes_from_the_newest_copy(rig):
+    daemon, source, other = start(rig, "knot", "bind")
+    backup = source.backup()
+    daemon.wait()
+    record(daemon, "replace mail.{} 60 A 192.0.2.2")
+    with daemon.without_transfers(source, other):
+        source.restore(backup)
+        eventually(lambda: "is down" in daemon.ctl("status", status=None),
+                   False)
+        output = daemon.ctl("record", "add", f"mail.{FORWARD}", "A",
+                            "192.0.2.3", status=None)
+    assert f"mail.{FORWARD} 60 IN A 192.0.2.3" in output
+    rig.control.edit("delete mail", "add mail 60 A 192.0.2.2",
+                     "add mail 60 A 192.0.2.3")
+    rig.wait_and_compare(daemon)
+
+
+def test_key_of_record_takes_no_share_from_kea(rig):
+    keys = [CLIENT_KEY.config(zones=FORWARD), RECORD_KEY]
+    daemon, _ = start(rig, "knot", keys=keys, source=False, **PLAIN)
+    daemon.update(*(f"add h{n} 60 A 192.0.2.1" for n in range(500)))
 
 
 def test_address_makes_a_name_static(rig):
@@ -359,17 +407,39 @@ def advice_of_lookup(daemon, name, status):
     return daemon.ctl("lookup", name, status=status).splitlines()[-1]
 
 
-@pytest.mark.parametrize("edit", ["delete mail", "add mail 3600 A 192.0.2.1"])
-def test_lookup_says_how_to_keep_the_side_that_would_lose(rig, edit):
+@pytest.mark.parametrize("added", [[], ["add mail 3600 A 192.0.2.1"]])
+def test_lookup_says_how_to_keep_the_side_that_would_lose(rig, added):
     daemon, source, other = start(rig, "knot", "bind")
     daemon.stop()
-    source.edit(edit)
+    source.edit("delete mail", *added)
     advice = advice_of_lookup(daemon, "mail", 1)
     assert f"edit source {source.name} will win" in advice
     assert "ddns-muxctl wait" not in advice
     daemon.ctl(*re.search(r'"ddns-muxctl (sync .*)"', advice)[1].split(),
                "--yes")
     rig.wait_and_compare(rig.restart(daemon))
+
+
+def test_unconfirmed_sync_starts_no_pass(rig):
+    """That pass would copy the deletion which the operator is about to undo."""
+    daemon, source, other = start(rig, "pdns", "knot")
+    source.edit_name("delete-rrset", "mail", "A")
+    words = "sync", FORWARD, "--from", other.name, "--name", f"mail.{FORWARD}"
+    for _ in range(2):
+        assert "confirm with --yes" in daemon.ctl(*words, status=1)
+    daemon.ctl(*words, "--yes")
+    rig.wait_and_compare(daemon)
+
+
+def test_lookup_judges_each_type(rig):
+    daemon, source, other = start(rig, "knot", "bind")
+    with daemon.without(source):
+        record(daemon, "add www.{} A 192.0.2.99")
+        daemon.stop()
+    assert "ddns-muxctl wait" in advice_of_lookup(daemon, "www", 1)
+    source.edit("delete www AAAA")
+    assert re.search(f"AAAA .* {source.name} will win.*--from {other.name}",
+                     advice_of_lookup(daemon, "www", 1))
 
 
 def test_lookup_names_the_winner_after_a_missed_update(rig):
