@@ -108,12 +108,13 @@ class Replacement:
         self.expected, self.resolver, self.lease = dict(STATIC), None, None
 
     def do(self, *blocks):
-        """Checks the resolver after each command."""
+        """Checks the resolver, if there is one, after each command."""
         for block in blocks:
             for part in [block._replace(commands=[command])
                          for command in block.commands] or [block]:
                 self.site.do(part, merged)
-                self.resolver.check()
+                if self.resolver:
+                    self.resolver.check()
 
     def change_leases(self):
         """Ends the previous lease, and adds another."""
@@ -231,6 +232,31 @@ def test_no_name_is_denied(empty_site, kind, is_signed):
     server.restore()
     server.load_damaged_dump()
     server.roll_back()
+
+
+@pytest.mark.parametrize("kind", [PowerDnsSigning, BindSigning, KnotSigning])
+@follows(servers=("ns1", "ns2"))
+def test_new_server_of_a_signed_zone_needs_no_dump(empty_site, kind):
+    site, signing = empty_site, kind(empty_site)
+    without_ns2 = signing.adopt()
+    add_static_names(site, "ns1")
+    signing.sign_both()
+    site.kea.write(MUX_CONF, without_ns2)
+    site.do(guide.renamed(*guide.section("MAINTENANCE 1.5"),
+                          **{"pdns-3": "ns2"}))
+    server = Replacement(signing, is_signed=True)
+    steps = server.steps
+    reinstall(site, "ns2", signing.program)
+    server.do(steps.key, steps.entry, *steps.set_up)
+    create, *others = steps.create.commands
+    if signing.program != "pdns":
+        server.sign()
+    server.do(steps.create._replace(commands=[create]))
+    if signing.program == "pdns":
+        server.sign()
+    server.do(steps.create._replace(commands=others), steps.reload)
+    eventually(lambda: verdicts(site, ADDRESSES["ns2"], "static-0.example.org",
+                                "absent.example.org"), [VALID, VALID_DENIAL])
 
 
 @follows()
