@@ -102,7 +102,7 @@ add_record(struct session *session, size_t target, const struct rr *received,
  * that the daemon still takes to be in sync may have been replaced since. */
 static bool
 print_copy(struct session *session, const struct name *zone, size_t target,
-    bool is_in_sync)
+    const struct ctl_targets *known)
 {
 	static struct dump dump;
 	struct session_receiver receiver = {
@@ -119,8 +119,8 @@ print_copy(struct session *session, const struct name *zone, size_t target,
 		session_read_zone(session, &receiver);
 	if (dump.out == NULL || fclose(dump.out) != 0)
 		session_fail(session, target, "out of memory");
-	if (!targets_is_empty(session->targets) && is_in_sync &&
-	    conf_is_synced(session->conf, zone) && !dump.has_marker)
+	if (!targets_is_empty(session->targets) && known->is_synced &&
+	    targets_contain(known->in_sync, target) && !dump.has_marker)
 		session_fail(session, target,
 		    "it has lost its bookkeeping records; run \"ddns-muxctl "
 		    "wait\"");
@@ -147,11 +147,10 @@ dump_named(struct session *session, const struct name *zone, const char *name)
 	if (target == NULL || !conf_serves_zone(conf, target, zone))
 		return ctl_client_fail(name, "no such target for this zone");
 	index = (size_t)(target - conf->targets);
-	if (targets_contain(known.behind, index) && conf_is_synced(conf, zone))
+	if (targets_contain(known.behind, index) && known.is_synced)
 		return ctl_client_fail(name, "it is behind; run \"ddns-muxctl "
 					     "wait\", or name another target");
-	if (!print_copy(session, zone, index,
-		targets_contain(known.in_sync, index)))
+	if (!print_copy(session, zone, index, &known))
 		return EXIT_CTL_ERROR;
 	if (!targets_contain(known.in_sync, index))
 		(void)ctl_client_fail(name, "warning: not known to be in sync");
@@ -175,7 +174,7 @@ dump_any(struct session *session, const struct name *zone)
 	while (!targets_is_empty(left)) {
 		if (!targets_contain(left, target))
 			target = targets_first(left);
-		if (print_copy(session, zone, target, true))
+		if (print_copy(session, zone, target, &known))
 			return 0;
 		targets_remove(&left, target);
 	}

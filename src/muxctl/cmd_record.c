@@ -52,8 +52,7 @@ fail(const struct run *run, const char *reason)
 static bool
 is_synced(const struct run *run)
 {
-	return conf_is_synced(run->conf, &run->change.zone) &&
-	       !change_is_apex_ns(&run->change);
+	return run->known.is_synced && !change_is_apex_ns(&run->change);
 }
 
 /* Returns why a target does not take part in the change. */
@@ -129,6 +128,7 @@ find_zone(struct run *run)
 	change->zone = node_reader_find_zone(session, &name);
 	if (change->zone.len > 0) {
 		run->targets = conf_zone_targets(run->conf, &change->zone);
+		run->known = ctl_targets_read(run->conf, &change->zone);
 		return true;
 	}
 	if (targets_is_empty(asked) || !targets_is_empty(session->targets))
@@ -165,6 +165,10 @@ check_copies(struct run *run)
 	if (targets_is_empty(run->targets))
 		return fail(run,
 		    "no target gets its zone; check their \"zones\"");
+	if (!is_synced(run) && run->known.has_unlisted)
+		return fail(run,
+		    "the targets have changed in the configuration; "
+		    "run \"ddns-muxctl reload\" first");
 	if (!is_synced(run) && !targets_is_empty(unread))
 		return fail_for_target(run,
 		    "this change is not synced, and needs all name servers",
@@ -172,6 +176,22 @@ check_copies(struct run *run)
 	return unread != run->targets ||
 	       fail_for_target(run, "a name server must be up",
 		   targets_first(unread));
+}
+
+/* Returns whether the change adds a record that a pinned copy has. Once the
+ * others have all of those, a pass ends the pins. */
+static bool
+adopts_pinned_record(const struct run *run)
+{
+	const struct node_record *record;
+
+	NODE_FOREACH (record, &run->before) {
+		if (targets_overlap(record->targets, run->reader.pinned) &&
+		    node_matches(record, &run->change.rr) &&
+		    record->ttl == run->change.rr.ttl)
+			return run->change.verb == CHANGE_ADD;
+	}
+	return false;
 }
 
 /* No update changes a pinned name (doc/design/SYNC.md 2, rule 8). */
@@ -185,7 +205,7 @@ check_pins(struct run *run)
 	char zone[TYPED_NAME_WORD_MAX], name[TYPED_NAME_WORD_MAX];
 	char word[CONF_TARGET_WORD_MAX];
 
-	if (pinned == TARGET_NONE)
+	if (pinned == TARGET_NONE || adopts_pinned_record(run))
 		return true;
 	sbuf_addf(&run->message,
 	    "%s has records of its own here, which are in conflict. To keep "
@@ -328,12 +348,20 @@ print_notes(const struct run *run)
 		puts("; this name is delegated, so the address is only glue");
 }
 
+/* Returns the targets whose copy the update is to change. */
+static target_set
+find_written(const struct run *run)
+{
+	return targets_without(change_find_affected(&run->before),
+	    run->reader.pinned);
+}
+
 /* Returns the targets that respond, but still lack the change after wait_us. A
  * slow server gets it late, and BIND's inline signing serves it late. */
 static target_set
 find_lacking(struct run *run, uint64_t wait_us)
 {
-	target_set lacking = change_find_affected(&run->before);
+	target_set lacking = find_written(run);
 	uint64_t until_us = mono_us() + wait_us, pause_us;
 
 	for (pause_us = FIRST_PAUSE_US;; pause_us *= 2) {
@@ -357,6 +385,8 @@ verify(struct run *run)
 	size_t t;
 
 	if (is_synced(run)) {
+		unread |=
+		    run->reader.pinned & change_find_affected(&run->before);
 		TARGETS_FOREACH (t, unread)
 			printf("; %s is not available (%s), and is brought up "
 			       "to date later\n",
@@ -387,7 +417,7 @@ report_possible_change(struct run *run)
 static bool
 is_untouched(struct run *run)
 {
-	return find_lacking(run, 0) == change_find_affected(&run->before);
+	return find_lacking(run, 0) == find_written(run);
 }
 
 static int
@@ -400,14 +430,16 @@ report_failure(struct run *run, const struct forward_response *response)
 	if (!is_rejected)
 		report_possible_change(run);
 	if (!has_response)
-		sbuf_add(&run->message, "no response from ddns-mux");
+		sbuf_add(&run->message,
+		    "no response from ddns-mux; see its log");
 	else if (response->kind != FORWARD_VALID)
-		sbuf_add(&run->message, "ddns-mux does not accept the key");
+		sbuf_add(&run->message, "ddns-mux does not accept the key; run "
+					"\"ddns-muxctl reload\"");
 	else
-		sbuf_addf(&run->message, "the update has failed (%s)",
+		sbuf_addf(&run->message,
+		    "the update has failed (%s); \"ddns-muxctl status\" has "
+		    "the cause",
 		    rcode_text(response->rcode));
-	sbuf_add(&run->message, "; reload if you have changed the "
-				"configuration, or see \"ddns-muxctl status\"");
 	(void)fail(run, run->message.text);
 	return is_rejected ? EXIT_CTL_ERROR : EXIT_INCOMPLETE;
 }
@@ -471,8 +503,7 @@ make_change(struct run *run)
 		if (!is_guarded || !has_failed_guard(&response))
 			return report(run, &response);
 		/* Without sync, the guards can fail on some targets only. */
-		if (!conf_is_synced(run->conf, &run->change.zone) &&
-		    !is_untouched(run))
+		if (!run->known.is_synced && !is_untouched(run))
 			report_possible_change(run);
 		signals_unblock();
 	}

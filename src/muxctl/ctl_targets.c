@@ -42,12 +42,41 @@ ask_daemon(const struct conf *conf, const struct name *zone)
 	return ctl_client_open(conf->control_socket, request, TIMEOUT_MS);
 }
 
+static void
+read_response(FILE *daemon, const struct conf *conf,
+    struct ctl_targets *targets)
+{
+	target_set new_names = targets_below(conf->ntargets);
+	char line[CONF_NAME_MAX + sizeof("0\n")];
+
+	if (fgets(line, sizeof(line), daemon) == NULL || line[0] != '1')
+		targets->is_synced = false;
+	while (fgets(line, sizeof(line), daemon) != NULL) {
+		const struct conf_target *target;
+
+		line[strcspn(line, "\n")] = '\0';
+		target =
+		    line[0] != '\0' ? conf_find_target(conf, line + 1) : NULL;
+		if (target == NULL) {
+			targets->has_unlisted = true;
+			continue;
+		}
+		targets_remove(&new_names, (size_t)(target - conf->targets));
+		add_target(targets, (size_t)(target - conf->targets),
+		    line[0] - '0');
+	}
+	if (targets->has_unlisted) {
+		targets->enabled |= new_names;
+		targets->up |= new_names;
+	}
+}
+
 struct ctl_targets
 ctl_targets_read(const struct conf *conf, const struct name *zone)
 {
 	FILE *daemon = ask_daemon(conf, zone);
-	struct ctl_targets targets = {.is_known = daemon != NULL};
-	char line[CONF_NAME_MAX + sizeof("0\n")];
+	struct ctl_targets targets = {.is_known = daemon != NULL,
+	    .is_synced = zone != NULL && conf_is_synced(conf, zone)};
 	bool is_stale;
 
 	if (daemon == NULL) {
@@ -56,16 +85,7 @@ ctl_targets_read(const struct conf *conf, const struct name *zone)
 			disabled_load(conf, &is_stale));
 		return targets;
 	}
-	while (fgets(line, sizeof(line), daemon) != NULL) {
-		const struct conf_target *target;
-
-		line[strcspn(line, "\n")] = '\0';
-		target =
-		    line[0] != '\0' ? conf_find_target(conf, line + 1) : NULL;
-		if (target != NULL)
-			add_target(&targets, (size_t)(target - conf->targets),
-			    line[0] - '0');
-	}
+	read_response(daemon, conf, &targets);
 	(void)fclose(daemon);
 	return targets;
 }

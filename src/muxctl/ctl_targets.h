@@ -9,7 +9,10 @@
  * control_target in lib/net/control_proto.h). */
 struct ctl_targets {
 	bool is_known; /* the daemon has responded */
-	/* Not disabled, and not added to the file since the last reload. */
+	bool is_synced; /* the zone is, both in the file and in the daemon */
+	bool has_unlisted; /* the daemon has a target that the file lacks */
+	/* Not disabled, and not added to the file since the last reload. With
+	 * has_unlisted, a new name counts as a renamed target. */
 	target_set enabled;
 	target_set up; /* subset of enabled: not known to be down */
 	target_set behind, in_sync; /* subsets of up */

@@ -316,6 +316,20 @@ def test_change_that_is_not_synced_needs_all_servers(rig):
     assert_refused(rig, daemon, "add y.{} TXT x", "not running")
 
 
+def test_daemon_decides_whether_a_zone_is_synced(rig):
+    """The file has been edited, but not reloaded."""
+    daemon, first, other = start(rig, "knot", "bind", sync_zones=[FORWARD])
+    groups = daemon.target_groups()
+    daemon.rewrite(groups, KEYS,
+                   **{**daemon.settings, "sync_zones": [FORWARD, REVERSE4]})
+    assert "SOA" in daemon.ctl("dump", REVERSE4)
+    with daemon.without(other):
+        assert "not synced" in record(daemon, "add 192.0.2.9 TXT x", status=3)
+        daemon.rewrite(groups[:1], KEYS, **daemon.settings)
+        assert "reload" in record(daemon, "add 192.0.2.9 TXT x", status=3)
+    assert data(first, REVERSE4) == data(other, REVERSE4)
+
+
 def test_update_that_cannot_be_confirmed_is_not_sent(rig):
     daemon, first, other = start(rig, "knot", "bind",
                                  require_confirmation="all")
@@ -357,6 +371,16 @@ def test_equal_copies_end_a_conflict(rig, source):
     record(daemon, "add nas.{} A 192.0.2.8")
     assert_applied(rig)
     daemon.wait_state(other, "in sync")
+
+
+def test_records_of_two_pinned_copies_are_kept_as_advised(rig):
+    daemon, _, *others = start(rig, *KINDS)
+    for number, server in enumerate(others):
+        rig.edit(server, f"add nas 60 A 192.0.2.{number}")
+    daemon.ctl("wait", status=1)
+    for number in range(len(others)):
+        record(daemon, f"add nas.{{}} 60 A 192.0.2.{number}")
+    rig.converge(daemon)
 
 
 def test_pinned_record_is_discarded_as_advised(rig):
@@ -429,6 +453,18 @@ def test_unconfirmed_sync_starts_no_pass(rig):
         assert "confirm with --yes" in daemon.ctl(*words, status=1)
     daemon.ctl(*words, "--yes")
     rig.wait_and_compare(daemon)
+
+
+def test_lookup_judges_each_name_of_a_host(rig):
+    daemon, source, other = start(rig, "knot", "bind")
+    record(daemon, "add 192.0.2.25 PTR mail.{}")
+    daemon.stop()
+    source.edit("add mail 60 TXT note")
+    source.edit("delete 25", zone=REVERSE4)
+    advice = advice_of_lookup(daemon, "mail", 1)
+    assert f"--name 25.{REVERSE4}" in advice and "muxctl wait" not in advice
+    source.edit("delete mail")
+    assert advice_of_lookup(daemon, "mail", 1).count(f"from {other.name}") == 2
 
 
 def test_lookup_judges_each_type(rig):
