@@ -123,7 +123,7 @@ def fixture_env(request, servers, start, port):
 def test_documented_configuration_is_valid(tmp_path):
     """Combines the guide's settings with an unsigned target."""
     part, = (b for b in GUIDE if b.path == "/etc/ddns-mux/ddns-mux.conf")
-    for name in ("acme", "admin", "kea-ddns-key"):
+    for name in ("acme", "admin", "ddns-muxctl", "kea-ddns-key"):
         write_secret(tmp_path / f"{name}.key", muxctl("genkey", name).stdout)
     windows = '{ name = "dc-1"; address = "192.0.2.53"; unsigned = true; }'
     conf = write_secret(tmp_path / "conf",

@@ -62,7 +62,7 @@ submit_until(enum form form, uint64_t deadline_us)
 
 	assert_true(nclients <= UPDATES_MAX);
 	client->req = (struct request){
-	    .data = client->buf, .client = &key, .targets = served};
+	    .data = client->buf, .client = keys, .targets = served};
 	builder_init(&builder, client->buf, OPCODE_UPDATE, &origin, TYPE_SOA);
 	if (form == ADD_IF || form == ONLY_IF) {
 		builder_add(&builder, MSG_PREREQ, &rr);
@@ -290,7 +290,7 @@ test_read_of_our_write_starts_the_grace_period(void **state)
 	struct update *update;
 
 	(void)state;
-	key.require_confirmation = CONFIRM_AVAILABLE;
+	keys[0].require_confirmation = CONFIRM_AVAILABLE;
 	update = submit_and_read();
 	answer_update(A, applied);
 	answer_update(B, rejected);
@@ -305,7 +305,7 @@ test_no_other_mux_is_awaited_near_the_deadline(void **state)
 	struct update *update;
 
 	(void)state;
-	key.require_confirmation = CONFIRM_AVAILABLE;
+	keys[0].require_confirmation = CONFIRM_AVAILABLE;
 	update = submit_until(ADD, now_us + 1);
 	answer_read(A, stamp_of("a50"));
 	answer_read(B, no_stamp);
@@ -537,7 +537,7 @@ test_superseded_write_confirms_nothing(void **state)
 	struct update *update;
 
 	(void)state;
-	key.require_confirmation = CONFIRM_AVAILABLE;
+	keys[0].require_confirmation = CONFIRM_AVAILABLE;
 	update = submit_and_read();
 	answer_update(A, applied);
 	answer_update(B, rejected);
@@ -566,7 +566,7 @@ test_write_waits_at_max_records(void **state)
 {
 	(void)state;
 	conf.nclients = 2; /* a sole key has no limit */
-	key.max_records = 1;
+	keys[0].max_records = 1;
 	submit(ADD_PLAIN);
 	host.data[1]++;
 	submit(ADD_PLAIN);
@@ -595,9 +595,9 @@ test_cause_of_a_missing_quorum(void **state)
 {
 	(void)state;
 	usable = targets_only(A);
-	key.require_confirmation = 2;
+	keys[0].require_confirmation = 2;
 	assert_int_equal(submit(ADD)->cause, STAT_TOO_FEW_TARGETS);
-	key.require_confirmation = CONFIRM_ALL;
+	keys[0].require_confirmation = CONFIRM_ALL;
 	assert_int_equal(submit(ADD)->cause, STAT_TARGET_DOWN);
 	usable = TARGETS_EMPTY;
 	assert_int_equal(submit(ADD)->cause, STAT_TOO_FEW_TARGETS);
@@ -608,7 +608,7 @@ is_silent(enum conf_unconfirmed unconfirmed, struct outcome outcome)
 {
 	struct update *update;
 
-	key.unconfirmed = unconfirmed;
+	keys[0].unconfirmed = unconfirmed;
 	update = submit(ADD_PLAIN);
 	answer_update(A, outcome);
 	return update->is_silent;
@@ -741,7 +741,7 @@ test_write_that_a_read_confirms_leaves_no_hint(void **state)
 	struct update *update;
 
 	(void)state;
-	key.require_confirmation = CONFIRM_AVAILABLE;
+	keys[0].require_confirmation = CONFIRM_AVAILABLE;
 	served = targets_below(TARGETS);
 	update = submit_and_read();
 	answer_update(A, applied);

@@ -30,7 +30,7 @@ static struct target_job jobs[JOBS_MAX];
 static size_t job_targets[JOBS_MAX], njobs, ncancelled, nreleased;
 static bool may_cancel; /* otherwise a cancellation fails the test */
 static struct name host; /* of the next update */
-static struct conf_client key;
+static struct conf_client keys[2]; /* by default, conf has only the first */
 static struct updater *updater;
 
 struct target {
@@ -101,8 +101,8 @@ set_up(void **state)
 	(void)state;
 	synced[0] = sync_zone;
 	synced[1] = name_of("other-zone.test");
-	conf_build(&conf, TARGETS, &key, 1);
-	key.require_confirmation = CONFIRM_ANY;
+	conf_build(&conf, TARGETS, keys, 1);
+	keys[0].require_confirmation = CONFIRM_ANY;
 	conf.max_inflight_updates = 8;
 	conf.client_deadline_ms = TIMEOUT_US / 1000;
 	conf.sync_zones = (struct zone_set){.names = synced, .count = ZONES};
