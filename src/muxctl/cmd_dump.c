@@ -167,6 +167,10 @@ dump_any(struct session *session, const struct name *zone)
 	size_t target = conf_edit_source(session->conf, zone);
 	char text[NAME_TEXT_MAX];
 
+	if (targets_is_empty(left) && known.has_unlisted)
+		return ctl_client_fail(name_text(zone, text),
+		    "the targets have changed in the configuration; "
+		    "run \"ddns-muxctl reload\" first");
 	if (targets_is_empty(left))
 		return ctl_client_fail(name_text(zone, text),
 		    "no name server is known to be in sync; see \"ddns-muxctl "

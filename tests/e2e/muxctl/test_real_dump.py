@@ -88,6 +88,16 @@ def test_dump_comes_from_a_server_that_is_in_sync(rig):
     assert f"new.{FORWARD}" in dump(daemon, FORWARD, other.name).stdout
 
 
+def test_renamed_target_needs_a_reload(rig):
+    daemon, _ = rig.start("knot")
+    groups = [{**group, "name": "renamed"} for group in daemon.target_groups()]
+    daemon.rewrite(groups, daemon.keys, **daemon.settings)
+    assert "ddns-muxctl reload" in dump(daemon, FORWARD, status=3).stderr
+    daemon.reload()
+    daemon.wait()
+    assert "SOA" in dump(daemon, FORWARD).stdout
+
+
 def test_copy_that_has_just_been_emptied_is_passed_over(rig):
     """The daemon has not noticed that yet, because the serial is the same."""
     daemon, source, _ = rig.quick_start("pdns", "knot")
