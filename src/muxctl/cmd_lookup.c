@@ -12,6 +12,7 @@
 #include "lib/dns/text.h"
 #include "lib/dns/typed_name.h"
 #include "muxctl/ctl_client.h"
+#include "muxctl/lookup_undo.h"
 #include "muxctl/lookup_verdict.h"
 
 /* For a target, or the daemon, that does not respond. */
@@ -145,6 +146,28 @@ complete_name(struct host_lookup *lookup, const char *label)
 	return fallback;
 }
 
+/* Queries the PTR records of the addresses that the host is about to lose. */
+static void
+query_lost_reverses(struct host_lookup *lookup)
+{
+	struct host *host = &lookup->host;
+	const struct record_lines *lost = &host->forward.lost;
+	size_t i, first = host->nreverses;
+
+	for (i = 0; i < lost->count && host->nreverses + 2 <= HOST_REVERSES_MAX;
+	     i++) {
+		const char *data = strrchr(lost->lines[i], ' ') + 1;
+		uint16_t type = lookup_records_line_type(lost->lines[i]);
+		struct addr address;
+
+		if ((type == TYPE_A || type == TYPE_AAAA) &&
+		    addr_parse_bare(data, &address) &&
+		    !lookup_records_have_address(&host->forward, &address))
+			(void)query_reverse(lookup, &address);
+	}
+	host->nlost_reverses = host->nreverses - first;
+}
+
 static void
 query_by_name(struct host_lookup *lookup, const char *operand)
 {
@@ -156,6 +179,7 @@ query_by_name(struct host_lookup *lookup, const char *operand)
 	    is_label ? complete_name(lookup, operand) : forward->name);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX / 2; i++)
 		(void)query_reverse(lookup, &forward->addresses[i]);
+	query_lost_reverses(lookup);
 }
 
 /* Returns the name of the host that has the address now. Kea writes no PTR
@@ -256,6 +280,30 @@ print_problem(FILE *out, const char *text)
 }
 
 static void
+list_undo_commands(const struct host *host,
+    void (*receive)(void *arg, const char *command), void *arg)
+{
+	struct lookup_undo_receiver receiver = {.receive = receive, .arg = arg};
+	size_t i;
+
+	lookup_undo_list(&host->forward, &receiver);
+	for (i = 0; i < host->nreverses; i++)
+		lookup_undo_list(&host->reverses[i], &receiver);
+}
+
+static void
+print_command(void *out, const char *command)
+{
+	fprintf(out, "  %s\n", command);
+}
+
+static void
+print_command_json(void *json, const char *command)
+{
+	json_text(json, NULL, command);
+}
+
+static void
 print_text(const struct host_lookup *lookup, const char *sentence)
 {
 	const struct host *host = &lookup->host;
@@ -288,6 +336,9 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 		puts("problems      unknown: no response on control_socket");
 	problem_text_print(stdout, &host->problems, PROBLEMS_ON_PAGE,
 	    print_problem);
+	if (lookup_verdict_find_losing(host) != NULL)
+		puts("undo");
+	list_undo_commands(host, print_command, stdout);
 	printf("\n%s.\n", sentence);
 }
 
@@ -340,6 +391,9 @@ print_json(const struct host_lookup *lookup, enum lookup_verdict verdict,
 	print_records_json(&json, lookup->session, &host->forward);
 	for (i = 0; i < host->nreverses; i++)
 		print_records_json(&json, lookup->session, &host->reverses[i]);
+	json_end_array(&json);
+	json_begin_array(&json, "undo");
+	list_undo_commands(host, print_command_json, &json);
 	json_end_array(&json);
 	json_bool(&json, "has_history", host->has_history);
 	problem_text_print_json(&json, &host->problems);

@@ -15,9 +15,9 @@
 /* Many servers do not return all types for ANY (RFC 8482). */
 static const uint16_t types[] = {
     TYPE_A, TYPE_AAAA, TYPE_CNAME, TYPE_PTR, TYPE_TXT, TYPE_DHCID};
-/* These are queried only to explain a name that has none of the above. */
-static const uint16_t other_types[] = {TYPE_MX, TYPE_SRV, TYPE_SSHFP, TYPE_CAA,
-    TYPE_HTTPS, TYPE_NAPTR, TYPE_HINFO, TYPE_DNAME};
+/* A server may refuse these, and yet be authoritative. */
+static const uint16_t other_types[] = {TYPE_MX, TYPE_SRV, TYPE_SSHFP, TYPE_TLSA,
+    TYPE_CAA, TYPE_HTTPS, TYPE_NAPTR, TYPE_HINFO, TYPE_DNAME};
 
 static void
 free_lines(struct record_lines *set)
@@ -28,34 +28,54 @@ free_lines(struct record_lines *set)
 	set->lines = NULL;
 }
 
-/* Returns false if out of memory. */
+/* Appends a copy of a line. Returns false if out of memory. */
 static bool
-add_line(struct record_lines *set, const struct rr *rr)
+add_line(struct record_lines *set, const char *line)
 {
 	char **grown = array_grow(set->lines, set->count, sizeof(*grown));
-	static char text[RR_TEXT_MAX];
-	char type[TYPE_TEXT_MAX];
-	struct sbuf line;
-	char *c;
 
 	if (grown == NULL)
 		return false;
 	set->lines = grown;
-	sbuf_init(&line, text, sizeof(text));
-	sbuf_addf(&line, "%u %s ", (unsigned)rr->ttl,
-	    type_text(rr->type, type));
-	c = line.text + line.len;
-	rdata_add_text(&line, rr->type, rr->rdata);
-	/* Not every server preserves the case of a name (RFC 4343 4). */
-	if (rr->type != TYPE_TXT && rr->type != TYPE_DHCID) {
-		for (; *c != '\0'; c++)
-			*c = (char)tolower((unsigned char)*c);
-	}
-	grown[set->count] = strdup(text);
+	grown[set->count] = strdup(line);
 	if (grown[set->count] == NULL)
 		return false;
 	set->count++;
 	return true;
+}
+
+/* Returns a record as a line of struct record_lines, in a static buffer. */
+static const char *
+format_line(const struct rr *rr)
+{
+	static char text[RR_TEXT_MAX];
+	static uint8_t canonical[DNS_MSG_MAX];
+	char type[TYPE_TEXT_MAX];
+	struct sbuf line;
+	struct wr writer;
+	struct rd rdata;
+
+	/* Not every server preserves the case of a name (RFC 4343 4). */
+	wr_init(&writer, canonical, sizeof(canonical));
+	rdata_write_canonical(&writer, rr->type, rr->rdata);
+	rd_init(&rdata, canonical, writer.pos);
+	sbuf_init(&line, text, sizeof(text));
+	sbuf_addf(&line, "%u %s ", (unsigned)rr->ttl,
+	    type_text(rr->type, type));
+	rdata_add_text(&line, rr->type, rdata);
+	return text;
+}
+
+uint16_t
+lookup_records_line_type(const char *line)
+{
+	char text[TYPE_TEXT_MAX];
+	uint16_t type = 0;
+	bool is_valid =
+	    sscanf(line, "%*s %9s", text) == 1 && type_from_text(text, &type);
+
+	assert(is_valid);
+	return type;
 }
 
 /* Returns whether a TXT record identifies a client of ISC dhcpd. In its update
@@ -131,7 +151,7 @@ add_answers(struct session *session, size_t target, const struct name *owner,
 		/* Opaque RDATA can be shown even if it is malformed. */
 		if (!is_opaque && !rdata_is_well_formed(type, rr.rdata))
 			continue;
-		if (!add_line(set, &rr) ||
+		if (!add_line(set, format_line(&rr)) ||
 		    (facts != NULL && !add_fact(facts, &rr))) {
 			session_fail(session, target, "out of memory");
 			return false;
@@ -160,9 +180,7 @@ query_types(struct session *session, size_t target, const struct name *owner,
 		    !add_answers(session, target, owner, types[i], set, facts))
 			return false;
 	}
-	for (i = 0; set->count == 0 &&
-		    i < sizeof(other_types) / sizeof(other_types[0]);
-	     i++) {
+	for (i = 0; i < sizeof(other_types) / sizeof(other_types[0]); i++) {
 		if (session_query(session, target, owner, other_types[i],
 			&rr) == MSG_ANSWER_FOUND &&
 		    !add_answers(session, target, owner, other_types[i], set,
@@ -279,27 +297,30 @@ find_newest(const struct bookkeeping *books, target_set targets, uint16_t type)
 	return newest;
 }
 
-static struct lookup_difference
-judge_line(const struct lookup_records *records,
-    const struct bookkeeping *books, char *const *line)
+/* Returns the targets that have a record. */
+static target_set
+find_having(const struct lookup_records *records, char *const *line)
 {
-	struct lookup_difference found = {.fate = FATE_NONE};
-	target_set having = TARGETS_EMPTY, newest;
-	char type[TYPE_TEXT_MAX];
-	bool is_edit;
+	target_set having = TARGETS_EMPTY;
 	size_t t;
 
 	TARGETS_FOREACH (t, records->having) {
 		if (has_line(&records->targets[t], line))
 			targets_add(&having, t);
 	}
-	if (having == records->authoritative ||
-	    sscanf(*line, "%*s %9s", type) != 1 ||
-	    !type_from_text(type, &found.type))
-		return found;
-	newest = find_newest(books, records->authoritative, found.type);
-	is_edit = targets_overlap(newest, having) &&
-		  !targets_contain_all(having, newest);
+	return having;
+}
+
+/* Judges a record that only some of the targets have. */
+static struct lookup_difference
+judge_record(const struct lookup_records *records,
+    const struct bookkeeping *books, uint16_t type, target_set having)
+{
+	struct lookup_difference found = {.type = type};
+	target_set newest = find_newest(books, records->authoritative, type);
+	bool is_edit = targets_overlap(newest, having) &&
+		       !targets_contain_all(having, newest);
+
 	found.winner =
 	    targets_first(is_edit ? newest & books->editing : newest);
 	found.holder = targets_first(is_edit ? newest & having : having);
@@ -312,20 +333,40 @@ judge_line(const struct lookup_records *records,
 	return found;
 }
 
-static void
-find_difference(struct lookup_records *records, const struct bookkeeping *books)
+/* Notes what becomes of a record. Returns false if out of memory. */
+static bool
+add_difference(struct lookup_records *records, const char *line,
+    struct lookup_difference found)
 {
-	size_t t, i;
+	if (found.fate > records->difference.fate)
+		records->difference = found;
+	if (found.fate == FATE_CONFLICT || !targets_is_empty(records->pinned))
+		return true;
+	return add_line(found.fate == FATE_COPIED ? &records->copied
+						  : &records->lost,
+	    line);
+}
 
-	TARGETS_FOREACH (t, records->having) {
-		for (i = 0; i < records->targets[t].count; i++) {
-			struct lookup_difference found = judge_line(records,
-			    books, &records->targets[t].lines[i]);
+/* Judges the records that a target is the first to have. Returns false if out
+ * of memory. */
+static bool
+find_differences(struct lookup_records *records,
+    const struct bookkeeping *books, size_t target)
+{
+	const struct record_lines *set = &records->targets[target];
+	size_t i;
 
-			if (found.fate > records->difference.fate)
-				records->difference = found;
-		}
+	for (i = 0; i < set->count; i++) {
+		target_set having = find_having(records, &set->lines[i]);
+		uint16_t type = lookup_records_line_type(set->lines[i]);
+
+		if (having != records->authoritative &&
+		    targets_first(having) == target &&
+		    !add_difference(records, set->lines[i],
+			judge_record(records, books, type, having)))
+			return false;
 	}
+	return true;
 }
 
 static void
@@ -359,7 +400,10 @@ query_bookkeeping(struct session *session, struct lookup_records *records)
 	if (!records->is_edited)
 		records->changed_s =
 		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
-	find_difference(records, &books);
+	TARGETS_FOREACH (t, records->having) {
+		if (!find_differences(records, &books, t))
+			session_fail(session, t, "out of memory");
+	}
 }
 
 void
@@ -398,6 +442,8 @@ lookup_records_free(struct lookup_records *records)
 
 	for (t = 0; t < CONF_TARGETS_MAX; t++)
 		free_lines(&records->targets[t]);
+	free_lines(&records->lost);
+	free_lines(&records->copied);
 	free(records->addresses);
 	memset(records, 0, sizeof(*records));
 }

@@ -54,6 +54,9 @@ struct lookup_records {
 	bool is_edited; /* the last change was an edit by hand instead */
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
 	struct lookup_difference difference; /* if the targets differ */
+	/* The records that sync will remove, and those that it will copy. Both
+	 * are empty at a pinned name. */
+	struct record_lines lost, copied;
 };
 
 /*
@@ -66,6 +69,8 @@ void lookup_records_query(struct session *session,
     struct lookup_records *records);
 /* Frees what lookup_records_query() has allocated, and zeroes records. */
 void lookup_records_free(struct lookup_records *records);
+/* Returns the type of a line of struct record_lines. */
+uint16_t lookup_records_line_type(const char *line);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address on the first target that has any

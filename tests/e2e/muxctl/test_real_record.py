@@ -431,17 +431,92 @@ def advice_of_lookup(daemon, name, status):
     return daemon.ctl("lookup", name, status=status).splitlines()[-1]
 
 
-@pytest.mark.parametrize("added", [[], ["add mail 3600 A 192.0.2.1"]])
-def test_lookup_says_how_to_keep_the_side_that_would_lose(rig, added):
-    daemon, source, other = start(rig, "knot", "bind")
+def undo_commands(daemon, name):
+    """Returns the commands that lookup prints, and its last line."""
+    output = daemon.ctl("lookup", name, status=1)
+    commands = re.findall(r"(?m)^  (ddns-muxctl .*)", output)
+    assert commands == json.loads(
+        daemon.ctl("lookup", "--json", name, status=1))["undo"]
+    return commands, output.splitlines()[-1]
+
+
+def paste(daemon, commands):
+    program = shlex.join(map(str, daemon.ctl_command("record")))
+    for command in commands:
+        subprocess.run(command.replace("ddns-muxctl record", program, 1),
+                       shell=True, check=True)
+
+
+def undo_edit(rig, daemon, name, edit):
+    """Pastes the commands of lookup only after sync has copied an edit of the
+    source, which is the first server."""
+    daemon.wait()
     daemon.stop()
-    source.edit("delete mail", *added)
-    advice = advice_of_lookup(daemon, "mail", 1)
-    assert f"edit source {source.name} will win" in advice
+    edit()
+    commands, advice = undo_commands(daemon, name)
+    assert f"edit source {rig.servers[0].name} will win" in advice
     assert "ddns-muxctl wait" not in advice
-    daemon.ctl(*re.search(r'"ddns-muxctl (sync .*)"', advice)[1].split(),
-               "--yes")
-    rig.wait_and_compare(rig.restart(daemon))
+    daemon = rig.restart(daemon)
+    daemon.wait()
+    paste(daemon, commands)
+    return daemon
+
+
+@pytest.mark.parametrize("lines", [
+    ["delete www"], ["delete www A 192.0.2.81"],
+    ["delete www A", "add www 3600 A 192.0.2.1"],
+    ["delete www A", "add www 60 A 192.0.2.80", "add www 60 A 192.0.2.81"],
+    ["delete www", "add www 60 CNAME mail"]],
+    ids=["name", "record", "address", "ttl", "alias"])
+def test_lookup_says_how_to_undo_an_edit(rig, lines):
+    daemon, source, _ = start(rig, "knot", "bind")
+    rig.wait_and_compare(
+        undo_edit(rig, daemon, "www", lambda: source.edit(*lines)))
+
+
+def test_lookup_sees_each_type_beside_an_address(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    unseen = "CNAME", "NS", "SVCB"
+    types = {rtype for _, rtype, _ in EVERY_TYPE} - {"A", "NAPTR", *unseen}
+    rig.edit(source, 'add all 60 NAPTR 1 1 "U" "E2U+sip" "!^.*$!sip:A@b!" .',
+             *(f"add all 60 {rtype} {rdata}"
+               for _, rtype, rdata in EVERY_TYPE if rtype not in unseen))
+    daemon.keys = [KEYS[0], {**RECORD_KEY, "types": ["default", "NAPTR"]}]
+    daemon.rewrite(daemon.target_groups(), daemon.keys, **daemon.settings)
+    rig.wait_and_compare(undo_edit(rig, daemon, "all", lambda: source.edit(
+        *(f"delete all {rtype}" for rtype in {*types, "NAPTR"}))))
+
+
+@pytest.mark.parametrize("deleted", ["laptop", "laptop A"])
+def test_name_of_a_client_does_not_become_static_by_an_undo(rig, deleted):
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.update(*claim("laptop", "a"))
+    rig.wait_and_compare(undo_edit(rig, daemon, "laptop",
+                                   lambda: source.edit(f"delete {deleted}")))
+
+
+@pytest.mark.parametrize("edit", [
+    ["add mail 60 TXT note"], ["delete mail"],
+    ["delete mail", "add mail 3600 A 192.0.2.26"]],
+    ids=["harmless", "deleted", "moved"])
+def test_lookup_says_how_to_keep_the_ptr_record(rig, edit):
+    def edit_both():
+        source.edit(*edit)
+        source.edit("delete 25", zone=REVERSE4)
+    daemon, source, _ = start(rig, "knot", "bind")
+    record(daemon, "add 192.0.2.25 PTR mail.{}")
+    rig.control.edit(f"add 25 3600 PTR mail.{FORWARD}", zone=REVERSE4)
+    daemon = undo_edit(rig, daemon, "mail", edit_both)
+    rig.wait_and_compare(daemon, zone=REVERSE4)
+    assert f"mail.{FORWARD} 3600 A 192.0.2.25" in data(source)
+
+
+def test_edit_is_undone_in_time_while_a_server_is_down(rig):
+    daemon, source, other, down = start(rig, "knot", "bind", "knot")
+    with daemon.without(down), daemon.without_transfers(source, other):
+        source.edit("delete www A", "add www 3600 A 192.0.2.1")
+        paste(daemon, undo_commands(daemon, "www")[0])
+    rig.wait_and_compare(daemon)
 
 
 def test_unconfirmed_sync_starts_no_pass(rig):
@@ -455,18 +530,6 @@ def test_unconfirmed_sync_starts_no_pass(rig):
     rig.wait_and_compare(daemon)
 
 
-def test_lookup_judges_each_name_of_a_host(rig):
-    daemon, source, other = start(rig, "knot", "bind")
-    record(daemon, "add 192.0.2.25 PTR mail.{}")
-    daemon.stop()
-    source.edit("add mail 60 TXT note")
-    source.edit("delete 25", zone=REVERSE4)
-    advice = advice_of_lookup(daemon, "mail", 1)
-    assert f"--name 25.{REVERSE4}" in advice and "muxctl wait" not in advice
-    source.edit("delete mail")
-    assert advice_of_lookup(daemon, "mail", 1).count(f"from {other.name}") == 2
-
-
 def test_lookup_judges_each_type(rig):
     daemon, source, other = start(rig, "knot", "bind")
     with daemon.without(source):
@@ -474,7 +537,7 @@ def test_lookup_judges_each_type(rig):
         daemon.stop()
     assert "ddns-muxctl wait" in advice_of_lookup(daemon, "www", 1)
     source.edit("delete www AAAA")
-    assert re.search(f"AAAA .* {source.name} will win.*--from {other.name}",
+    assert re.search(f"AAAA .* {source.name} will win.*of {other.name} inst",
                      advice_of_lookup(daemon, "www", 1))
 
 
