@@ -146,18 +146,24 @@ complete_name(struct host_lookup *lookup, const char *label)
 	return fallback;
 }
 
-/* Queries the PTR records of the addresses that the host is about to lose. */
+/* Returns whether query_reverse() can take its two names. */
+static bool
+has_room_for_address(const struct host *host)
+{
+	return host->nreverses + 2 <= HOST_REVERSES_MAX;
+}
+
+/* Queries the PTR records of the addresses that an edit has removed. */
 static void
-query_lost_reverses(struct host_lookup *lookup)
+query_former_reverses(struct host_lookup *lookup)
 {
 	struct host *host = &lookup->host;
-	const struct record_lines *lost = &host->forward.lost;
+	const struct record_lines *removed = &host->forward.removed;
 	size_t i, first = host->nreverses;
 
-	for (i = 0; i < lost->count && host->nreverses + 2 <= HOST_REVERSES_MAX;
-	     i++) {
-		const char *data = strrchr(lost->lines[i], ' ') + 1;
-		uint16_t type = lookup_records_line_type(lost->lines[i]);
+	for (i = 0; i < removed->count && has_room_for_address(host); i++) {
+		const char *data = strrchr(removed->lines[i], ' ') + 1;
+		uint16_t type = lookup_records_line_type(removed->lines[i]);
 		struct addr address;
 
 		if ((type == TYPE_A || type == TYPE_AAAA) &&
@@ -165,7 +171,7 @@ query_lost_reverses(struct host_lookup *lookup)
 		    !lookup_records_have_address(&host->forward, &address))
 			(void)query_reverse(lookup, &address);
 	}
-	host->nlost_reverses = host->nreverses - first;
+	host->nformer_reverses = host->nreverses - first;
 }
 
 static void
@@ -179,7 +185,7 @@ query_by_name(struct host_lookup *lookup, const char *operand)
 	    is_label ? complete_name(lookup, operand) : forward->name);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX / 2; i++)
 		(void)query_reverse(lookup, &forward->addresses[i]);
-	query_lost_reverses(lookup);
+	query_former_reverses(lookup);
 }
 
 /* Returns the name of the host that has the address now. Kea writes no PTR
@@ -336,7 +342,7 @@ print_text(const struct host_lookup *lookup, const char *sentence)
 		puts("problems      unknown: no response on control_socket");
 	problem_text_print(stdout, &host->problems, PROBLEMS_ON_PAGE,
 	    print_problem);
-	if (lookup_verdict_find_losing(host) != NULL)
+	if (lookup_verdict_has_undo(host))
 		puts("undo");
 	list_undo_commands(host, print_command, stdout);
 	printf("\n%s.\n", sentence);

@@ -316,10 +316,10 @@ static struct lookup_difference
 judge_record(const struct lookup_records *records,
     const struct bookkeeping *books, uint16_t type, target_set having)
 {
-	struct lookup_difference found = {.type = type};
 	target_set newest = find_newest(books, records->authoritative, type);
 	bool is_edit = targets_overlap(newest, having) &&
 		       !targets_contain_all(having, newest);
+	struct lookup_difference found = {.type = type, .is_edit = is_edit};
 
 	found.winner =
 	    targets_first(is_edit ? newest & books->editing : newest);
@@ -340,10 +340,11 @@ add_difference(struct lookup_records *records, const char *line,
 {
 	if (found.fate > records->difference.fate)
 		records->difference = found;
-	if (found.fate == FATE_CONFLICT || !targets_is_empty(records->pinned))
+	if (!found.is_edit || found.fate == FATE_CONFLICT ||
+	    !targets_is_empty(records->pinned))
 		return true;
-	return add_line(found.fate == FATE_COPIED ? &records->copied
-						  : &records->lost,
+	return add_line(found.fate == FATE_COPIED ? &records->added
+						  : &records->removed,
 	    line);
 }
 
@@ -442,8 +443,8 @@ lookup_records_free(struct lookup_records *records)
 
 	for (t = 0; t < CONF_TARGETS_MAX; t++)
 		free_lines(&records->targets[t]);
-	free_lines(&records->lost);
-	free_lines(&records->copied);
+	free_lines(&records->removed);
+	free_lines(&records->added);
 	free(records->addresses);
 	memset(records, 0, sizeof(*records));
 }

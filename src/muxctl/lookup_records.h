@@ -29,6 +29,7 @@ enum lookup_fate {
 struct lookup_difference {
 	enum lookup_fate fate;
 	uint16_t type;
+	bool is_edit; /* the targets with the highest version differ in it */
 	size_t holder; /* a target that has it */
 	size_t winner; /* whose RRset is copied; TARGET_NONE in a conflict */
 };
@@ -54,9 +55,10 @@ struct lookup_records {
 	bool is_edited; /* the last change was an edit by hand instead */
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
 	struct lookup_difference difference; /* if the targets differ */
-	/* The records that sync will remove, and those that it will copy. Both
-	 * are empty at a pinned name. */
-	struct record_lines lost, copied;
+	/* The records that an edit has removed from the edit source, and those
+	 * that it has added, if that is not copied yet and nothing is pinned.
+	 */
+	struct record_lines removed, added;
 };
 
 /*

@@ -14,66 +14,85 @@ static void
 pass_command(const struct lookup_records *records, const char *verb,
     const char *line, const struct lookup_undo_receiver *receiver)
 {
-	static char buf[sizeof("ddns-muxctl record delete ''") + RR_TEXT_MAX];
+	static char
+	    buf[sizeof("ddns-muxctl record delete -- ''") + RR_TEXT_MAX];
 	char name[NAME_TEXT_MAX];
 	struct sbuf command;
 
 	sbuf_init(&command, buf, sizeof(buf));
-	sbuf_addf(&command, "ddns-muxctl record %s '", verb);
-	add_inert(&command, name_text(&records->name, name));
+	(void)name_text(&records->name, name);
+	sbuf_addf(&command, "ddns-muxctl record %s %s'", verb,
+	    name[0] == '-' ? "-- " : "");
+	add_inert(&command, name);
 	sbuf_add(&command, " ");
 	add_inert(&command, line);
 	sbuf_add(&command, "'");
 	receiver->receive(receiver->arg, command.text);
 }
 
-/* Returns whether a record of this type takes the place of a lost one. A CNAME
- * cannot exist beside other records (RFC 1034 3.6.2). */
 static bool
-replaces_lost_record(const struct lookup_records *records, uint16_t type)
+has_type(const struct record_lines *set, uint16_t type)
 {
 	size_t i;
 
-	for (i = 0; i < records->lost.count; i++) {
-		uint16_t lost =
-		    lookup_records_line_type(records->lost.lines[i]);
-
-		if (lost == type || lost == TYPE_CNAME || type == TYPE_CNAME)
+	for (i = 0; i < set->count; i++) {
+		if (lookup_records_line_type(set->lines[i]) == type)
 			return true;
 	}
 	return false;
 }
 
-static bool
-is_dhcid(const char *line)
+/* Deletes the records that have taken the place of removed ones. A CNAME cannot
+ * exist beside other records (RFC 1034 3.6.2). */
+static void
+list_deletions(const struct lookup_records *records,
+    const struct lookup_undo_receiver *receiver)
 {
-	return lookup_records_line_type(line) == TYPE_DHCID;
+	bool was_alias = has_type(&records->removed, TYPE_CNAME);
+	size_t i;
+
+	for (i = 0; i < records->added.count; i++) {
+		const char *line = records->added.lines[i];
+		uint16_t type = lookup_records_line_type(line);
+
+		if (was_alias || type == TYPE_CNAME ||
+		    has_type(&records->removed, type))
+			pass_command(records, "delete", line, receiver);
+	}
+}
+
+/* Adds the DHCID records of a set, or else all its other records. */
+static void
+list_additions(const struct lookup_records *records,
+    const struct record_lines *set, bool is_dhcid,
+    const struct lookup_undo_receiver *receiver)
+{
+	size_t i;
+
+	for (i = 0; i < set->count; i++) {
+		uint16_t type = lookup_records_line_type(set->lines[i]);
+
+		if ((type == TYPE_DHCID) == is_dhcid)
+			pass_command(records, "add", set->lines[i], receiver);
+	}
 }
 
 void
 lookup_undo_list(const struct lookup_records *records,
     const struct lookup_undo_receiver *receiver)
 {
-	const struct record_lines *lost = &records->lost, *loser;
-	size_t i;
+	const struct record_lines *removed = &records->removed;
 
-	if (lost->count == 0)
+	if (removed->count == 0)
 		return;
-	for (i = 0; i < records->copied.count; i++) {
-		const char *line = records->copied.lines[i];
-
-		if (replaces_lost_record(records,
-			lookup_records_line_type(line)))
-			pass_command(records, "delete", line, receiver);
-	}
-	for (i = 0; i < lost->count; i++) {
-		if (!is_dhcid(lost->lines[i]))
-			pass_command(records, "add", lost->lines[i], receiver);
-	}
-	/* Adding an address removes the DHCID, even if that was not lost. */
-	loser = &records->targets[records->difference.holder];
-	for (i = 0; i < loser->count; i++) {
-		if (is_dhcid(loser->lines[i]))
-			pass_command(records, "add", loser->lines[i], receiver);
-	}
+	list_deletions(records, receiver);
+	list_additions(records, removed, false, receiver);
+	/* Adding an address removes the DHCID, so that comes last, even if the
+	 * edit has left it. */
+	if (has_type(removed, TYPE_DHCID))
+		list_additions(records, removed, true, receiver);
+	else if (has_type(removed, TYPE_A) || has_type(removed, TYPE_AAAA))
+		list_additions(records,
+		    &records->targets[records->difference.winner], true,
+		    receiver);
 }

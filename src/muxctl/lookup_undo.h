@@ -1,8 +1,8 @@
 /* SPDX-License-Identifier: ISC */
 /*
- * The commands of "ddns-muxctl record" that keep the losing side of a
- * difference. They contain the records, and so also work once sync has removed
- * those, and while a target is down. No I/O. Threads: one.
+ * The commands of "ddns-muxctl record" that undo an edit which sync is about to
+ * copy. They contain the records, and so also work once it is copied, and while
+ * a target is down. No I/O. Threads: one.
  */
 #ifndef MUXCTL_LOOKUP_UNDO_H
 #define MUXCTL_LOOKUP_UNDO_H
@@ -16,7 +16,7 @@ struct lookup_undo_receiver {
 };
 
 /* Passes the commands for a name, in the order in which they must be run. There
- * are none unless sync will remove one of its records. */
+ * are none unless the edit has removed one of its records. */
 void lookup_undo_list(const struct lookup_records *records,
     const struct lookup_undo_receiver *receiver);
 

@@ -29,9 +29,9 @@ struct host {
 	struct lookup_records forward; /* name.len 0: no name is known */
 	struct lookup_records reverses[HOST_REVERSES_MAX];
 	size_t nreverses;
-	/* The last of them are those of addresses that only later targets have,
-	 * and that sync will remove. */
-	size_t nlost_reverses;
+	/* The last of them belong to no address in forward.addresses, but to
+	 * one that an edit has removed. */
+	size_t nformer_reverses;
 	target_set silent; /* the targets that did not respond */
 	bool has_history; /* the daemon has responded */
 	struct problem_list problems; /* of this host only */
@@ -44,10 +44,9 @@ const struct lookup_records *lookup_verdict_subject(const struct host *host);
 /* Returns whether the targets that responded have the same forward and reverse
  * records of a host. */
 bool lookup_verdict_is_equal(const struct host *host);
-/* Returns the first of a host's names from which sync will remove a record, or
- * NULL. */
-const struct lookup_records *
-lookup_verdict_find_losing(const struct host *host);
+/* Returns whether sync is about to copy an edit that has removed one of a
+ * host's records. */
+bool lookup_verdict_has_undo(const struct host *host);
 /* Returns why a host is or is not in DNS, and appends the explanation to text
  * as one line. */
 enum lookup_verdict lookup_verdict_judge(const struct host *host,

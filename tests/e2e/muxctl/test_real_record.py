@@ -477,7 +477,7 @@ def test_lookup_says_how_to_undo_an_edit(rig, lines):
 def test_lookup_sees_each_type_beside_an_address(rig):
     daemon, source, _ = start(rig, "knot", "bind")
     unseen = "CNAME", "NS", "SVCB"
-    types = {rtype for _, rtype, _ in EVERY_TYPE} - {"A", "NAPTR", *unseen}
+    types = {rtype for _, rtype, _ in EVERY_TYPE} - {"A", *unseen}
     rig.edit(source, 'add all 60 NAPTR 1 1 "U" "E2U+sip" "!^.*$!sip:A@b!" .',
              *(f"add all 60 {rtype} {rdata}"
                for _, rtype, rdata in EVERY_TYPE if rtype not in unseen))
@@ -519,6 +519,28 @@ def test_edit_is_undone_in_time_while_a_server_is_down(rig):
     rig.wait_and_compare(daemon)
 
 
+@pytest.mark.parametrize("deleted", ["www", "www TXT", "www A 192.0.2.2"])
+def test_undo_brings_back_no_record_of_a_server_that_is_behind(rig, deleted):
+    daemon, source, behind, other = start(rig, "knot", "knot", "bind")
+    daemon.ctl("disable", behind.name)
+    record(daemon, "replace www.{} A 192.0.2.1")
+    record(daemon, "add www.{} A 192.0.2.2")
+    rig.control.edit("delete www A", "add www 3600 A 192.0.2.1",
+                     "add www 3600 A 192.0.2.2")
+    with daemon.without_transfers(source, other):
+        source.edit(f"delete {deleted}")
+        paste(daemon, undo_commands(daemon, "www")[0])
+    daemon.ctl("enable", behind.name)
+    rig.wait_and_compare(daemon)
+
+
+def test_name_with_a_leading_hyphen_is_no_option_in_an_undo(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    rig.edit(source, "add -x 60 TXT x")
+    rig.wait_and_compare(undo_edit(rig, daemon, "\\045x." + FORWARD,
+                                   lambda: source.edit("delete -x")))
+
+
 def test_unconfirmed_sync_starts_no_pass(rig):
     """That pass would copy the deletion which the operator is about to undo."""
     daemon, source, other = start(rig, "pdns", "knot")
@@ -541,15 +563,21 @@ def test_lookup_judges_each_type(rig):
                      advice_of_lookup(daemon, "www", 1))
 
 
-def test_lookup_names_the_winner_after_a_missed_update(rig):
+@pytest.mark.parametrize("is_kept", [False, True])
+def test_lookup_names_the_winner_after_a_missed_update(rig, is_kept):
     daemon, source, other = start(rig, "knot", "bind")
     with daemon.without(source):
         record(daemon, "delete mail.{}")
         daemon.stop()
-    assert (f"{other.name} will win, because {source.name} is behind" in
-            advice_of_lookup(daemon, "mail", 1))
-    rig.control.edit("delete mail")
-    rig.wait_and_compare(rig.restart(daemon))
+    commands, advice = undo_commands(daemon, "mail")
+    assert f"{other.name} will win, because {source.name} is behind" in advice
+    assert not commands and "record add" in advice
+    daemon = rig.restart(daemon)
+    if is_kept:
+        record(daemon, "add mail.{} 3600 A 192.0.2.25")
+    else:
+        rig.control.edit("delete mail")
+    rig.wait_and_compare(daemon)
 
 
 def test_lookup_promises_no_winner_without_an_edit_source(rig):
