@@ -146,32 +146,40 @@ complete_name(struct host_lookup *lookup, const char *label)
 	return fallback;
 }
 
-/* Returns whether query_reverse() can take its two names. */
+/* Returns whether query_reverse() has room for an address, and has not had
+ * it. */
 static bool
-has_room_for_address(const struct host *host)
+can_add_address(const struct host *host, const struct addr *address)
 {
+	struct name name = reverse_name(address);
+	size_t i;
+
+	for (i = 0; i < host->nreverses; i++) {
+		if (name_eq(&host->reverses[i].name, &name))
+			return false;
+	}
 	return host->nreverses + 2 <= HOST_REVERSES_MAX;
 }
 
-/* Queries the PTR records of the addresses that an edit has removed. */
+/* Queries the PTR records of a target's addresses that the first one lacks. */
 static void
-query_former_reverses(struct host_lookup *lookup)
+query_other_reverses(struct host_lookup *lookup, size_t target)
 {
-	struct host *host = &lookup->host;
-	const struct record_lines *removed = &host->forward.removed;
-	size_t i, first = host->nreverses;
+	const struct lookup_records *forward = &lookup->host.forward;
+	const struct record_lines *set = &forward->targets[target];
+	size_t i;
 
-	for (i = 0; i < removed->count && has_room_for_address(host); i++) {
-		const char *data = strrchr(removed->lines[i], ' ') + 1;
-		uint16_t type = lookup_records_line_type(removed->lines[i]);
+	for (i = 0; i < set->count; i++) {
+		const char *data = strrchr(set->lines[i], ' ') + 1;
+		uint16_t type = lookup_records_line_type(set->lines[i]);
 		struct addr address;
 
 		if ((type == TYPE_A || type == TYPE_AAAA) &&
 		    addr_parse_bare(data, &address) &&
-		    !lookup_records_have_address(&host->forward, &address))
+		    can_add_address(&lookup->host, &address) &&
+		    !lookup_records_have_address(forward, &address))
 			(void)query_reverse(lookup, &address);
 	}
-	host->nformer_reverses = host->nreverses - first;
 }
 
 static void
@@ -179,13 +187,16 @@ query_by_name(struct host_lookup *lookup, const char *operand)
 {
 	struct lookup_records *forward = &lookup->host.forward;
 	bool is_label = strchr(operand, '.') == NULL;
-	size_t i;
+	size_t i, nfirst;
 
 	query_records(lookup, forward,
 	    is_label ? complete_name(lookup, operand) : forward->name);
 	for (i = 0; i < forward->naddresses && i < HOST_REVERSES_MAX / 2; i++)
 		(void)query_reverse(lookup, &forward->addresses[i]);
-	query_former_reverses(lookup);
+	nfirst = lookup->host.nreverses;
+	TARGETS_FOREACH (i, forward->having)
+		query_other_reverses(lookup, i);
+	lookup->host.nother_reverses = lookup->host.nreverses - nfirst;
 }
 
 /* Returns the name of the host that has the address now. Kea writes no PTR

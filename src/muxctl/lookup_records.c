@@ -401,6 +401,8 @@ query_bookkeeping(struct session *session, struct lookup_records *records)
 	if (!records->is_edited)
 		records->changed_s =
 		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
+	records->newest_dhcid =
+	    find_newest(&books, records->authoritative, TYPE_DHCID);
 	TARGETS_FOREACH (t, records->having) {
 		if (!find_differences(records, &books, t))
 			session_fail(session, t, "out of memory");

@@ -59,6 +59,7 @@ struct lookup_records {
 	 * that it has added, if that is not copied yet and nothing is pinned.
 	 */
 	struct record_lines removed, added;
+	target_set newest_dhcid; /* have the highest version of that type */
 };
 
 /*

@@ -42,6 +42,15 @@ has_type(const struct record_lines *set, uint16_t type)
 	return false;
 }
 
+/* Returns whether "record add" removes a DHCID when it adds these records, as
+ * in change_makes_static(). */
+static bool
+makes_static(const struct record_lines *set)
+{
+	return has_type(set, TYPE_A) || has_type(set, TYPE_AAAA) ||
+	       has_type(set, TYPE_PTR);
+}
+
 /* Deletes the records that have taken the place of removed ones. A CNAME cannot
  * exist beside other records (RFC 1034 3.6.2). */
 static void
@@ -82,17 +91,16 @@ lookup_undo_list(const struct lookup_records *records,
     const struct lookup_undo_receiver *receiver)
 {
 	const struct record_lines *removed = &records->removed;
+	size_t newest = targets_first(records->newest_dhcid);
 
 	if (removed->count == 0)
 		return;
 	list_deletions(records, receiver);
 	list_additions(records, removed, false, receiver);
-	/* Adding an address removes the DHCID, so that comes last, even if the
-	 * edit has left it. */
+	/* The DHCID comes last, even if the edit has left it. */
 	if (has_type(removed, TYPE_DHCID))
 		list_additions(records, removed, true, receiver);
-	else if (has_type(removed, TYPE_A) || has_type(removed, TYPE_AAAA))
-		list_additions(records,
-		    &records->targets[records->difference.winner], true,
+	else if (makes_static(removed) && newest != TARGET_NONE)
+		list_additions(records, &records->targets[newest], true,
 		    receiver);
 }

@@ -29,9 +29,8 @@ struct host {
 	struct lookup_records forward; /* name.len 0: no name is known */
 	struct lookup_records reverses[HOST_REVERSES_MAX];
 	size_t nreverses;
-	/* The last of them belong to no address in forward.addresses, but to
-	 * one that an edit has removed. */
-	size_t nformer_reverses;
+	/* The last of them belong to addresses that forward.addresses lacks. */
+	size_t nother_reverses;
 	target_set silent; /* the targets that did not respond */
 	bool has_history; /* the daemon has responded */
 	struct problem_list problems; /* of this host only */

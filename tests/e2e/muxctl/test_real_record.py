@@ -534,6 +534,38 @@ def test_undo_brings_back_no_record_of_a_server_that_is_behind(rig, deleted):
     rig.wait_and_compare(daemon)
 
 
+def test_undo_keeps_the_dhcid_of_a_ptr_record(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.update(f"add 25 60 PTR mail.{FORWARD}",
+                  f"add 25 60 {dhcid_text('a')}", zone=REVERSE4)
+    daemon = undo_edit(rig, daemon, "mail",
+                       lambda: source.edit("delete 25 PTR", zone=REVERSE4))
+    rig.wait_and_compare(daemon, zone=REVERSE4)
+
+
+def test_undo_takes_no_dhcid_from_an_edit_source_that_is_behind(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.update(*claim("laptop", "a"))
+    daemon.ctl("disable", source.name)
+    record(daemon, f"replace laptop.{{}} 60 {dhcid_text('b')}")
+    rig.control.edit("delete laptop DHCID", f"add laptop 60 {dhcid_text('b')}")
+    source.edit("delete laptop A")
+    paste(daemon, undo_commands(daemon, "laptop")[0])
+    daemon.ctl("enable", source.name)
+    rig.wait_and_compare(daemon)
+
+
+def test_lookup_follows_the_addresses_of_each_server(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.update(f"add 26 60 PTR mail.{FORWARD}", zone=REVERSE4)
+    daemon.ctl("disable", source.name)
+    record(daemon, "replace mail.{} A 192.0.2.26")
+    source.edit("delete 26", zone=REVERSE4)
+    paste(daemon, undo_commands(daemon, "mail")[0])
+    daemon.ctl("enable", source.name)
+    rig.wait_and_compare(daemon, zone=REVERSE4)
+
+
 def test_name_with_a_leading_hyphen_is_no_option_in_an_undo(rig):
     daemon, source, _ = start(rig, "knot", "bind")
     rig.edit(source, "add -x 60 TXT x")
