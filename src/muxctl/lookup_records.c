@@ -311,12 +311,12 @@ find_having(const struct lookup_records *records, char *const *line)
 	return having;
 }
 
-/* Judges a record that only some of the targets have. */
+/* Judges a record that only some of the targets have. The newest targets have
+ * the highest version of its type. */
 static struct lookup_difference
-judge_record(const struct lookup_records *records,
-    const struct bookkeeping *books, uint16_t type, target_set having)
+judge_record(const struct bookkeeping *books, uint16_t type, target_set having,
+    target_set newest)
 {
-	target_set newest = find_newest(books, records->authoritative, type);
 	bool is_edit = targets_overlap(newest, having) &&
 		       !targets_contain_all(having, newest);
 	struct lookup_difference found = {.type = type, .is_edit = is_edit};
@@ -360,11 +360,16 @@ find_differences(struct lookup_records *records,
 	for (i = 0; i < set->count; i++) {
 		target_set having = find_having(records, &set->lines[i]);
 		uint16_t type = lookup_records_line_type(set->lines[i]);
+		target_set newest;
 
-		if (having != records->authoritative &&
-		    targets_first(having) == target &&
-		    !add_difference(records, set->lines[i],
-			judge_record(records, books, type, having)))
+		if (having == records->authoritative ||
+		    targets_first(having) != target)
+			continue;
+		newest = find_newest(books, records->authoritative, type);
+		records->stale_source |=
+		    targets_without(books->editing, newest);
+		if (!add_difference(records, set->lines[i],
+			judge_record(books, type, having, newest)))
 			return false;
 	}
 	return true;

@@ -59,6 +59,9 @@ struct lookup_records {
 	 * that it has added, if that is not copied yet and nothing is pinned.
 	 */
 	struct record_lines removed, added;
+	/* The edit source, if it has missed an update in which the targets
+	 * differ. An edit of that RRset cannot be seen, but may be copied. */
+	target_set stale_source;
 	target_set newest_dhcid; /* have the highest version of that type */
 };
 

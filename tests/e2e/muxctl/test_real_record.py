@@ -584,12 +584,27 @@ def test_unconfirmed_sync_starts_no_pass(rig):
     rig.wait_and_compare(daemon)
 
 
+def test_lookup_promises_nothing_while_the_edit_source_is_behind(rig):
+    """The missed update is sent to the edited RRset, which then wins."""
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.ctl("disable", source.name)
+    record(daemon, "add mail.{} A 192.0.2.26")
+    rig.control.edit("add mail 3600 A 192.0.2.26")
+    source.edit("delete mail A")
+    advice = advice_of_lookup(daemon, "mail", 1)
+    assert f"unless {source.name} was also edited" in advice
+    assert "record add" in advice and "muxctl wait" not in advice
+    record(daemon, "add mail.{} A 192.0.2.25")
+    daemon.ctl("enable", source.name)
+    rig.wait_and_compare(daemon)
+
+
 def test_lookup_judges_each_type(rig):
     daemon, source, other = start(rig, "knot", "bind")
     with daemon.without(source):
         record(daemon, "add www.{} A 192.0.2.99")
         daemon.stop()
-    assert "ddns-muxctl wait" in advice_of_lookup(daemon, "www", 1)
+    assert f"{other.name} will win" in advice_of_lookup(daemon, "www", 1)
     source.edit("delete www AAAA")
     assert re.search(f"AAAA .* {source.name} will win.*of {other.name} inst",
                      advice_of_lookup(daemon, "www", 1))
