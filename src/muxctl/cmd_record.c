@@ -341,6 +341,10 @@ print_notes(const struct run *run)
 		printf("; %s is now a static name\n; Kea can still lease its "
 		       "addresses to others, unless you reserve them\n",
 		    run->owner);
+	else if (change->rr.type == TYPE_DHCID && change->verb != CHANGE_DELETE)
+		printf("; %s now belongs to a DHCP client\n"
+		       "; Kea can delete all its records\n",
+		    run->owner);
 	else if (has_lease && change->rr.type != TYPE_DHCID)
 		printf("; this is the name of a DHCP client, so Kea can undo "
 		       "the change\n");
