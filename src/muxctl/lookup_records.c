@@ -78,6 +78,18 @@ lookup_records_line_type(const char *line)
 	return type;
 }
 
+bool
+lookup_records_have_type(const struct record_lines *set, uint16_t type)
+{
+	size_t i;
+
+	for (i = 0; i < set->count; i++) {
+		if (lookup_records_line_type(set->lines[i]) == type)
+			return true;
+	}
+	return false;
+}
+
 /* Returns whether a TXT record identifies a client of ISC dhcpd. In its update
  * style "interim", that is a type and an MD5 digest in hexadecimal. */
 static bool
@@ -341,7 +353,7 @@ add_difference(struct lookup_records *records, const char *line,
 	if (found.fate > records->difference.fate)
 		records->difference = found;
 	if (!found.is_edit || found.fate == FATE_CONFLICT ||
-	    !targets_is_empty(records->pinned))
+	    !targets_is_empty(records->pinned) || records->is_leased)
 		return true;
 	return add_line(found.fate == FATE_COPIED ? &records->added
 						  : &records->removed,
@@ -406,8 +418,10 @@ query_bookkeeping(struct session *session, struct lookup_records *records)
 	if (!records->is_edited)
 		records->changed_s =
 		    (version >> VERSION_RANDOM_BITS) / MS_PER_S;
-	records->newest_dhcid =
-	    find_newest(&books, records->authoritative, TYPE_DHCID);
+	TARGETS_FOREACH (t,
+	    find_newest(&books, records->authoritative, TYPE_DHCID))
+		records->is_leased |=
+		    lookup_records_have_type(&records->targets[t], TYPE_DHCID);
 	TARGETS_FOREACH (t, records->having) {
 		if (!find_differences(records, &books, t))
 			session_fail(session, t, "out of memory");

@@ -56,13 +56,13 @@ struct lookup_records {
 	target_set pinned; /* doc/design/SYNC.md 2, rule 8 */
 	struct lookup_difference difference; /* if the targets differ */
 	/* The records that an edit has removed from the edit source, and those
-	 * that it has added, if that is not copied yet and nothing is pinned.
-	 */
+	 * that it has added, if that is not copied yet. They are empty at a
+	 * pinned name, and at that of a DHCP client. */
 	struct record_lines removed, added;
 	/* The edit source, if it has missed an update in which the targets
 	 * differ. An edit of that RRset cannot be seen, but may be copied. */
 	target_set stale_source;
-	target_set newest_dhcid; /* have the highest version of that type */
+	bool is_leased; /* has a DHCID, other than on a target that is behind */
 };
 
 /*
@@ -77,6 +77,8 @@ void lookup_records_query(struct session *session,
 void lookup_records_free(struct lookup_records *records);
 /* Returns the type of a line of struct record_lines. */
 uint16_t lookup_records_line_type(const char *line);
+/* Returns whether a set has a record of this type. */
+bool lookup_records_have_type(const struct record_lines *set, uint16_t type);
 /* Returns whether all authoritative targets have the same records. */
 bool lookup_records_are_equal(const struct lookup_records *records);
 /* Returns whether the name has this address on the first target that has any

@@ -30,60 +30,13 @@ pass_command(const struct lookup_records *records, const char *verb,
 	receiver->receive(receiver->arg, command.text);
 }
 
+/* Returns whether a record of this type has taken the place of a removed one. A
+ * CNAME cannot exist beside other records (RFC 1034 3.6.2). */
 static bool
-has_type(const struct record_lines *set, uint16_t type)
+is_replacement(const struct record_lines *removed, uint16_t type)
 {
-	size_t i;
-
-	for (i = 0; i < set->count; i++) {
-		if (lookup_records_line_type(set->lines[i]) == type)
-			return true;
-	}
-	return false;
-}
-
-/* Returns whether "record add" removes a DHCID when it adds these records, as
- * in change_makes_static(). */
-static bool
-makes_static(const struct record_lines *set)
-{
-	return has_type(set, TYPE_A) || has_type(set, TYPE_AAAA) ||
-	       has_type(set, TYPE_PTR);
-}
-
-/* Deletes the records that have taken the place of removed ones. A CNAME cannot
- * exist beside other records (RFC 1034 3.6.2). */
-static void
-list_deletions(const struct lookup_records *records,
-    const struct lookup_undo_receiver *receiver)
-{
-	bool was_alias = has_type(&records->removed, TYPE_CNAME);
-	size_t i;
-
-	for (i = 0; i < records->added.count; i++) {
-		const char *line = records->added.lines[i];
-		uint16_t type = lookup_records_line_type(line);
-
-		if (was_alias || type == TYPE_CNAME ||
-		    has_type(&records->removed, type))
-			pass_command(records, "delete", line, receiver);
-	}
-}
-
-/* Adds the DHCID records of a set, or else all its other records. */
-static void
-list_additions(const struct lookup_records *records,
-    const struct record_lines *set, bool is_dhcid,
-    const struct lookup_undo_receiver *receiver)
-{
-	size_t i;
-
-	for (i = 0; i < set->count; i++) {
-		uint16_t type = lookup_records_line_type(set->lines[i]);
-
-		if ((type == TYPE_DHCID) == is_dhcid)
-			pass_command(records, "add", set->lines[i], receiver);
-	}
+	return type == TYPE_CNAME || lookup_records_have_type(removed, type) ||
+	       lookup_records_have_type(removed, TYPE_CNAME);
 }
 
 void
@@ -91,16 +44,16 @@ lookup_undo_list(const struct lookup_records *records,
     const struct lookup_undo_receiver *receiver)
 {
 	const struct record_lines *removed = &records->removed;
-	size_t newest = targets_first(records->newest_dhcid);
+	size_t i;
 
 	if (removed->count == 0)
 		return;
-	list_deletions(records, receiver);
-	list_additions(records, removed, false, receiver);
-	/* The DHCID comes last, even if the edit has left it. */
-	if (has_type(removed, TYPE_DHCID))
-		list_additions(records, removed, true, receiver);
-	else if (makes_static(removed) && newest != TARGET_NONE)
-		list_additions(records, &records->targets[newest], true,
-		    receiver);
+	for (i = 0; i < records->added.count; i++) {
+		const char *line = records->added.lines[i];
+
+		if (is_replacement(removed, lookup_records_line_type(line)))
+			pass_command(records, "delete", line, receiver);
+	}
+	for (i = 0; i < removed->count; i++)
+		pass_command(records, "add", removed->lines[i], receiver);
 }

@@ -2,7 +2,9 @@
 /*
  * The commands of "ddns-muxctl record" that undo an edit which sync is about to
  * copy. They contain the records, and so also work once it is copied, and while
- * a target is down. No I/O. Threads: one.
+ * a target is down. A DHCP client's name has none: its DHCID, added late, would
+ * give the client any records that the name has got since.
+ * No I/O. Threads: one.
  */
 #ifndef MUXCTL_LOOKUP_UNDO_H
 #define MUXCTL_LOOKUP_UNDO_H

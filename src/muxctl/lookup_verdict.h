@@ -43,8 +43,7 @@ const struct lookup_records *lookup_verdict_subject(const struct host *host);
 /* Returns whether the targets that responded have the same forward and reverse
  * records of a host. */
 bool lookup_verdict_is_equal(const struct host *host);
-/* Returns whether sync is about to copy an edit that has removed one of a
- * host's records. */
+/* Returns whether lookup_undo_list() has commands for one of a host's names. */
 bool lookup_verdict_has_undo(const struct host *host);
 /* Returns why a host is or is not in DNS, and appends the explanation to text
  * as one line. */

@@ -264,6 +264,8 @@ def test_address_makes_a_name_static(rig):
     assert_applied(rig, "add laptop 60 TXT note", "delete laptop DHCID")
     daemon.update(*release("laptop", "a"), rcode="NXRRSET")
     assert_applied(rig)
+    assert "now belongs to a DHCP client" in record(
+        daemon, f"add laptop.{{}} {dhcid_text('a')}")
 
 
 def test_lines_are_logged_with_the_user(rig, tmp_path):
@@ -488,11 +490,42 @@ def test_lookup_sees_each_type_beside_an_address(rig):
 
 
 @pytest.mark.parametrize("deleted", ["laptop", "laptop A"])
-def test_name_of_a_client_does_not_become_static_by_an_undo(rig, deleted):
+def test_name_of_a_client_has_no_undo(rig, deleted):
+    """Its DHCID, added late, would give a colleague's records to the client."""
     daemon, source, _ = start(rig, "knot", "bind")
     daemon.update(*claim("laptop", "a"))
-    rig.wait_and_compare(undo_edit(rig, daemon, "laptop",
-                                   lambda: source.edit(f"delete {deleted}")))
+    daemon.stop()
+    source.edit(f"delete {deleted}")
+    commands, advice = undo_commands(daemon, "laptop")
+    assert not commands and "undo" not in advice
+    assert "will win" in advice and "ddns-muxctl leases" in advice
+
+
+def test_dhcid_of_a_server_that_is_behind_prevents_no_undo(rig):
+    daemon, source, behind, other = start(rig, "knot", "knot", "bind")
+    daemon.update(*claim("laptop", "a"))
+    daemon.ctl("disable", behind.name)
+    record(daemon, "replace laptop.{} 60 A 192.0.2.7")
+    rig.control.edit("delete laptop", "add laptop 60 A 192.0.2.7")
+    with daemon.without_transfers(source, other):
+        source.edit("delete laptop")
+        paste(daemon, undo_commands(daemon, "laptop")[0])
+    daemon.ctl("enable", behind.name)
+    rig.wait_and_compare(daemon)
+
+
+def test_old_address_of_a_client_needs_no_ptr_record(rig):
+    daemon, _, *behind = start(rig, "knot", "knot", "knot")
+    daemon.update(*claim("laptop", "a"))
+    for server in behind:
+        daemon.ctl("disable", server.name)
+    record(daemon, "replace laptop.{} 60 A 192.0.2.7")
+    record(daemon, f"add laptop.{{}} 60 {dhcid_text('a')}")
+    record(daemon, "add 192.0.2.7 PTR laptop.{}")
+    found = json.loads(daemon.ctl("lookup", "--json", "laptop", status=1))
+    assert found["verdict"] == "registered"
+    assert [name["name"] for name in found["names"]] == [
+        f"laptop.{FORWARD}", f"7.{REVERSE4}", f"100.{REVERSE4}"]
 
 
 @pytest.mark.parametrize("edit", [
@@ -534,27 +567,6 @@ def test_undo_brings_back_no_record_of_a_server_that_is_behind(rig, deleted):
     rig.wait_and_compare(daemon)
 
 
-def test_undo_keeps_the_dhcid_of_a_ptr_record(rig):
-    daemon, source, _ = start(rig, "knot", "bind")
-    daemon.update(f"add 25 60 PTR mail.{FORWARD}",
-                  f"add 25 60 {dhcid_text('a')}", zone=REVERSE4)
-    daemon = undo_edit(rig, daemon, "mail",
-                       lambda: source.edit("delete 25 PTR", zone=REVERSE4))
-    rig.wait_and_compare(daemon, zone=REVERSE4)
-
-
-def test_undo_takes_no_dhcid_from_an_edit_source_that_is_behind(rig):
-    daemon, source, _ = start(rig, "knot", "bind")
-    daemon.update(*claim("laptop", "a"))
-    daemon.ctl("disable", source.name)
-    record(daemon, f"replace laptop.{{}} 60 {dhcid_text('b')}")
-    rig.control.edit("delete laptop DHCID", f"add laptop 60 {dhcid_text('b')}")
-    source.edit("delete laptop A")
-    paste(daemon, undo_commands(daemon, "laptop")[0])
-    daemon.ctl("enable", source.name)
-    rig.wait_and_compare(daemon)
-
-
 def test_lookup_follows_the_addresses_of_each_server(rig):
     daemon, source, _ = start(rig, "knot", "bind")
     daemon.update(f"add 26 60 PTR mail.{FORWARD}", zone=REVERSE4)
@@ -592,7 +604,7 @@ def test_lookup_promises_nothing_while_the_edit_source_is_behind(rig):
     rig.control.edit("add mail 3600 A 192.0.2.26")
     source.edit("delete mail A")
     advice = advice_of_lookup(daemon, "mail", 1)
-    assert f"unless {source.name} was also edited" in advice
+    assert f"by hand on {source.name} may change that" in advice
     assert "record add" in advice and "muxctl wait" not in advice
     record(daemon, "add mail.{} A 192.0.2.25")
     daemon.ctl("enable", source.name)
