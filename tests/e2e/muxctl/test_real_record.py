@@ -501,6 +501,19 @@ def test_name_of_a_client_has_no_undo(rig, deleted):
     assert "will win" in advice and "ddns-muxctl leases" in advice
 
 
+def test_lookup_names_what_its_undo_leaves_out(rig):
+    daemon, source, _ = start(rig, "knot", "bind")
+    daemon.update(f"add 25 60 PTR mail.{FORWARD}",
+                  f"add 25 60 {dhcid_text('a')}", zone=REVERSE4)
+    daemon.stop()
+    source.edit("delete mail")
+    source.edit("delete 25", zone=REVERSE4)
+    commands, advice = undo_commands(daemon, "mail")
+    assert len(commands) == 1 and '"undo"' in advice
+    assert f"25.{REVERSE4} belongs to a DHCP client" in advice
+    assert "ddns-muxctl leases" in advice and "EVERYDAY.md 3.1" in advice
+
+
 def test_dhcid_of_a_server_that_is_behind_prevents_no_undo(rig):
     daemon, source, behind, other = start(rig, "knot", "knot", "bind")
     daemon.update(*claim("laptop", "a"))
