@@ -498,7 +498,7 @@ def test_name_of_a_client_has_no_undo(rig, deleted):
     source.edit(f"delete {deleted}")
     commands, advice = undo_commands(daemon, "laptop")
     assert not commands and "undo" not in advice
-    assert "will win" in advice and "ddns-muxctl leases" in advice
+    assert "will win" in advice and "EVERYDAY.md 3.1" in advice
 
 
 def test_lookup_names_what_its_undo_leaves_out(rig):
@@ -510,8 +510,7 @@ def test_lookup_names_what_its_undo_leaves_out(rig):
     source.edit("delete 25", zone=REVERSE4)
     commands, advice = undo_commands(daemon, "mail")
     assert len(commands) == 1 and '"undo"' in advice
-    assert f"25.{REVERSE4} belongs to a DHCP client" in advice
-    assert "ddns-muxctl leases" in advice and "EVERYDAY.md 3.1" in advice
+    assert f"at 25.{REVERSE4}, follow doc/EVERYDAY.md 3.1" in advice
 
 
 def test_dhcid_of_a_server_that_is_behind_prevents_no_undo(rig):
