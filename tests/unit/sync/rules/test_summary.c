@@ -186,7 +186,7 @@ test_group_is_the_first_digit_of_the_hash(void **state)
 	/* A malformed stamp can have any octet there. */
 	for (octet = 0; octet <= UINT8_MAX; octet++) {
 		struct name_hash hash = {.label = {(uint8_t)octet}};
-		const char *digit = memchr(digits, (int)octet, SUMMARY_GROUPS);
+		const char *digit = strchr(digits, (int)octet);
 		struct summary_sums sums = {0};
 		size_t group = 0;
 
@@ -194,7 +194,7 @@ test_group_is_the_first_digit_of_the_hash(void **state)
 		while (group < SUMMARY_GROUPS && sums.groups[group] == 0)
 			group++;
 		assert_true(group < SUMMARY_GROUPS);
-		if (digit != NULL)
+		if (octet != 0 && digit != NULL)
 			assert_int_equal(group, digit - digits);
 	}
 }

@@ -26,7 +26,7 @@ test_own_host_is_recognised(void **state)
 	size_t i;
 
 	(void)state;
-	for (i = 0; i < set.count; i++)
+	for (i = 0; i < NELEM(listeners); i++)
 		assert_true(addr_parse(listeners[i], 0,
 		    &set.listeners[i].addr));
 	set.listeners[1].is_tcp = true;
