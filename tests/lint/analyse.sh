@@ -1,6 +1,7 @@
 #!/bin/sh
 # SPDX-License-Identifier: ISC
-# Runs gcc -fanalyzer, clang-tidy and cppcheck on src/; any finding fails.
+# Runs gcc -fanalyzer, clang-tidy and cppcheck on src/, and clang-tidy on the
+# files of tests/ that are not in tidy-exempt; any finding fails.
 #	sh analyse.sh BUILDDIR [source ...]
 # BUILDDIR must be configured; sources are relative to the top directory.
 # Suppressions are explained in .clang-tidy, cppcheck.txt and below.
@@ -8,6 +9,7 @@ set -eu
 build=$(cd "$1" && pwd)
 shift
 cd "$(dirname "$0")/../.."
+sh tests/lint/require.sh gcc clang-tidy cppcheck
 top=$(pwd)
 jobs=$(nproc 2>/dev/null || echo 2)
 rules=$(mktemp)
@@ -19,7 +21,9 @@ trap 'exit 143' TERM HUP
 # per file: clang-tidy 14 misreports va_lists as uninitialised in later files.
 cat >"$rules" <<'EOF'
 include Makefile
-flags = $(DEFS) $(DEFAULT_INCLUDES) $(INCLUDES) $(AM_CPPFLAGS) $(CPPFLAGS) \
+program_flags = $(AM_CPPFLAGS)
+tidy/tests/sim/%: program_flags = $(tests_sim_sim_CPPFLAGS)
+flags = $(DEFS) $(DEFAULT_INCLUDES) $(INCLUDES) $(program_flags) $(CPPFLAGS) \
 	-U_FORTIFY_SOURCE -Wno-deprecated-declarations
 # The analyser cannot track pointers stored at table-driven offsets.
 gcc/src/lib/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
@@ -27,24 +31,24 @@ gcc/src/lib/conf/conf_setting.c: off = -Wno-analyzer-malloc-leak
 gcc/src/sync/rules/diff.c: off = -Wno-analyzer-malloc-leak
 # Nor those stored at the end of an array that has grown.
 gcc/src/muxctl/lookup_records.c: off = -Wno-analyzer-malloc-leak
+# A header of the tests may be exempt, so each of the others is checked alone.
+tidy/tests/%: off = --header-filter='^$$'
 gcc/%:
 	gcc $(flags) -O2 -fanalyzer -Werror $(off) -c -o /dev/null $(top)/$*
 tidy/%:
-	clang-tidy --quiet $(top)/$* -- $(flags) 2>/dev/null
+	clang-tidy --quiet $(off) $(top)/$* -- $(flags) 2>/dev/null
 EOF
 
 # Skip the files that require BSD headers.
 # shellcheck disable=SC2046
 [ $# -gt 0 ] ||
     set -- $(find src -name '*.c' \
-	! -name sandbox_pledge.c ! -name sandbox_capsicum.c | sort)
-for tool in gcc clang-tidy cppcheck; do
-	command -v "$tool" >/dev/null || {
-		echo "analyse: $tool not found" >&2
-		exit 1
-	}
-done
-goals=$(for f; do printf 'gcc/%s tidy/%s ' "$f" "$f"; done)
+	! -name sandbox_pledge.c ! -name sandbox_capsicum.c | sort) \
+	$(find tests -name '*.[ch]' | grep -vxFf tests/lint/tidy-exempt | sort)
+goals=$(for f; do
+	[ "${f%%/*}" = tests ] || echo "gcc/$f"
+	echo "tidy/$f"
+done)
 failed=0
 # shellcheck disable=SC2086
 make -s -k -O -j"$jobs" -C "$build" -f "$rules" top="$top" $goals || failed=1

@@ -4,6 +4,8 @@
 #	sh style.sh SRCDIR
 set -eu
 cd "$1"
+# The output of clang-format varies between versions; 14 is the reference.
+sh tests/lint/require.sh clang-format-14 dash flake8 gcc mandoc shellcheck
 failed=0
 
 error() {
@@ -18,16 +20,16 @@ scripts=$(find src tests -name '*.sh')
 
 # shellcheck disable=SC2046,SC2086
 set -- $sources $headers $(find tests -name '*.[ch]')
-# The output of clang-format varies between versions; 14 is the reference.
-if command -v clang-format-14 >/dev/null; then
-	clang-format-14 --dry-run -Werror "$@" >&2 ||
-	    error "formatting differs from clang-format"
-else
-	echo "formatting not checked: that requires clang-format 14"
-fi
+clang-format-14 --dry-run -Werror "$@" >&2 ||
+    error "formatting differs from clang-format"
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 	print FILENAME }' "$@")
 [ -z "$found" ] || error "no SPDX line: $found"
+
+found=$(grep -v '^#' tests/lint/tidy-exempt | while read -r f; do
+	[ -f "$f" ] || echo "$f"
+done)
+[ -z "$found" ] || error "tests/lint/tidy-exempt: no such file: $found"
 
 bsd=$(pkg-config --cflags libbsd-overlay)
 for f in $headers; do
@@ -45,7 +47,8 @@ for f in doc/*.[58]; do
 done
 
 # Require POSIX sh, except for "test -nt", which all supported shells have.
-for f in $scripts .ci/run debian/ddns-mux.init debian/ddns-mux.p*; do
+for f in $scripts .ci/run debian/ddns-mux.init debian/ddns-mux.p* \
+    debian/tests/kea-powerdns debian/tests/service; do
 	dash -n "$f" && shellcheck -x -s sh -S warning -e SC3013 "$f" >&2 ||
 	    error "$f: not POSIX sh"
 done

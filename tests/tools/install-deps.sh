@@ -14,7 +14,8 @@ PATH=$PATH:/usr/sbin:/sbin
 
 # Each line has a set, a Debian package, and the ways to detect it: a command,
 # pc:PKG-CONFIG-MODULE, py:PYTHON-MODULE, or a file name pattern.  A package
-# marked "?" is left out if the Debian release does not have it.
+# marked "?" is left out if the Debian release does not have it.  Its
+# tests are then skipped, but the lint fails.
 requirements='
 build	gcc	gcc
 build	libc6-dev	/usr/include/stdio.h
@@ -44,6 +45,7 @@ lint	clang-format-14?	clang-format-14
 lint	shellcheck	shellcheck
 lint	mandoc	mandoc
 lint	flake8	flake8
+lint	git	git
 
 python	python3-dnspython	py:dns
 python	python3-pytest	py:pytest
