@@ -10,6 +10,7 @@ from harness.mux.control_client import ctl_json, refused_waits, zone_status
 from harness.scripted import fake
 from harness.scripted.sync import add_address
 from harness.wait import TIMEOUT_S, wait_for
+from harness.wire import GOLDEN_KEY, ZONE
 
 
 def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
@@ -30,6 +31,15 @@ def test_wait_finds_a_conflict_and_status_explains_it(synced, pair):
     assert f"zone {zone['zone']} on mem-2\n" in daemon.ctl("stats")
 
 
+@pytest.mark.parametrize("zones, is_told", [
+    ([ZONE], False), ([ZONE, "example.net"], True)], ids=["synced", "mixed"])
+def test_wait_says_which_zones_it_does_not_compare(synced, pair, zones,
+                                                   is_told):
+    daemon = synced(pair, keys=[GOLDEN_KEY.config(zones=zones)])
+    assert ('run "ddns-muxctl compare"' in daemon.ctl("wait")) == is_told
+    assert ctl_json(daemon, "wait")["ok"]
+
+
 def test_wait_blocks_until_targets_are_in_sync(start, targets):
     """Responses received before the wait command do not satisfy it."""
     one, = targets("one")
@@ -37,7 +47,7 @@ def test_wait_blocks_until_targets_are_in_sync(start, targets):
     daemon = start([one, dict(fake.closed("two").config(),
                               address=f"127.0.0.1:{port}")],
                    control_socket=True)
-    assert daemon.ctl("wait", "one") == ""
+    daemon.ctl("wait", "one")
     assert "timeout" in daemon.ctl("wait", "--timeout", "1", status=1)
     with subprocess.Popen([mux.CTL, "-s", str(daemon.socket), "wait"]) as ctl:
         with pytest.raises(subprocess.TimeoutExpired):
