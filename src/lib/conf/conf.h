@@ -152,6 +152,7 @@ enum conf_unsigned_queries {
 #define CONF_DIR_DEFAULT SYSCONFDIR "/ddns-mux"
 #define CONF_FILE_DEFAULT CONF_DIR_DEFAULT "/ddns-mux.conf"
 #define CONF_PORT_DEFAULT 53 /* of a target */
+#define CONF_TIMEOUT_DEFAULT_MS 5000 /* of a target */
 #define CONF_CONTROL_SOCKET_DEFAULT RUNSTATEDIR "/ddns-mux/control.sock"
 #define CONF_USER_DEFAULT SERVICE_USER /* set by configure */
 
@@ -265,6 +266,9 @@ const char *conf_target_address(const struct conf_target *target,
  * is, whether they have the same key name and source_address. */
 bool conf_is_same_view(const struct conf_target *a,
     const struct conf_target *b);
+/* Returns whether two targets have the same address and the same view. */
+bool conf_is_same_server(const struct conf_target *a,
+    const struct conf_target *b);
 /* Returns the listen address that receives what is sent to addr, or NULL. */
 const struct addr *conf_find_listener(const struct conf *conf,
     const struct addr *addr);
@@ -287,6 +291,13 @@ const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
  */
 void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
+/*
+ * Returns a zone that both configurations sync, and whose edit source in new
+ * did not get its updates in old, or else NULL. A target keeps its identity if
+ * it keeps either its name or its server.
+ */
+const struct name *conf_diff_find_unfilled_source(const struct conf *old,
+    const struct conf *new);
 
 /* Sets *zones to the names in sync_zones and in all "zones", except the root.
  * The caller frees zones->names. Returns false if out of memory. */

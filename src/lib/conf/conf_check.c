@@ -137,13 +137,6 @@ check_key_reuse(struct conf_ctx *ctx, size_t nth)
 	}
 }
 
-static bool
-is_duplicate(const struct conf_target *a, const struct conf_target *b)
-{
-	return addr_eq(&a->addr, &b->addr) &&
-	       strcasecmp(a->host, b->host) == 0 && conf_is_same_view(a, b);
-}
-
 static void
 check_target(struct conf_ctx *ctx, size_t nth)
 {
@@ -157,7 +150,7 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	for (i = 0; i < nth; i++) {
 		has_name |=
 		    strcasecmp(conf->targets[i].name, target->name) == 0;
-		has_address |= is_duplicate(&conf->targets[i], target);
+		has_address |= conf_is_same_server(&conf->targets[i], target);
 	}
 	/* Names identify targets in the log. */
 	if (has_name && target->name[0] != '\0')
@@ -483,6 +476,36 @@ check_leases_overdue(struct conf_ctx *ctx)
 		    "\"leases_overdue_s\" requires \"control_socket\"");
 }
 
+/*
+ * The exported timeout of Kea follows client_deadline_ms. If a slow target
+ * outlasts it, Kea gives up on a removal, and leaves the PTR record.
+ */
+static void
+warn_short_deadline(struct conf_ctx *ctx)
+{
+	const struct conf *conf = ctx->conf;
+	size_t slowest = 0, t;
+	unsigned timeout_ms;
+
+	/* After an error, there may be no targets. */
+	if (ctx->has_error)
+		return;
+	for (t = 1; t < conf->ntargets; t++) {
+		if (conf->targets[t].timeout_ms >
+		    conf->targets[slowest].timeout_ms)
+			slowest = t;
+	}
+	timeout_ms = conf->targets[slowest].timeout_ms;
+	if (timeout_ms <= CONF_TIMEOUT_DEFAULT_MS ||
+	    conf->client_deadline_ms >= timeout_ms / 2)
+		return;
+	conf_diag_report(ctx, CONF_WARNING,
+	    locate_setting(ctx, "targets", slowest, "timeout_ms"),
+	    "this timeout_ms needs a longer deadline; set client_deadline_ms = "
+	    "%u, and export Kea's file again",
+	    timeout_ms / 2);
+}
+
 void
 conf_check(struct conf_ctx *ctx)
 {
@@ -540,4 +563,5 @@ conf_check(struct conf_ctx *ctx)
 	check_sync_edits_from(ctx);
 	check_unsynced(ctx);
 	warn_sync_zones(ctx);
+	warn_short_deadline(ctx);
 }

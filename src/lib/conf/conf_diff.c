@@ -259,3 +259,34 @@ conf_diff(const struct conf *old, const struct conf *new,
 	compare_clients(&diff, old, new);
 	compare_targets(&diff, old, new);
 }
+
+/* Returns whether a target of another configuration got a zone in old. */
+static bool
+had_zone(const struct conf *old, const struct conf_target *target,
+    const struct name *zone)
+{
+	size_t t;
+
+	TARGETS_FOREACH (t, conf_zone_targets(old, zone)) {
+		if (strcasecmp(old->targets[t].name, target->name) == 0 ||
+		    conf_is_same_server(&old->targets[t], target))
+			return true;
+	}
+	return false;
+}
+
+const struct name *
+conf_diff_find_unfilled_source(const struct conf *old, const struct conf *new)
+{
+	size_t i;
+
+	for (i = 0; i < new->sync_zones.count; i++) {
+		const struct name *zone = &new->sync_zones.names[i];
+		size_t source = conf_edit_source(new, zone);
+
+		if (source != TARGET_NONE && conf_is_synced(old, zone) &&
+		    !had_zone(old, &new->targets[source], zone))
+			return zone;
+	}
+	return NULL;
+}

@@ -650,7 +650,7 @@ static const struct conf_setting target[] = {
     {.name = "unsigned",
 	.type = CONF_BOOL,
 	FIELD(conf_target, tsig.is_unsigned)},
-    {NUMBER(conf_target, timeout_ms, 10, 60000, 5000)},
+    {NUMBER(conf_target, timeout_ms, 10, 60000, CONF_TIMEOUT_DEFAULT_MS)},
     {.name = "transport",
 	.type = CONF_KEYWORD,
 	FIELD(conf_target, transport),

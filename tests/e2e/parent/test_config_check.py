@@ -23,6 +23,25 @@ def test_check_summarises_the_configuration(conf_file):
                         r"127\.0\.0\.1:\d+/udp, \S+/tcp\n", done.stdout)
 
 
+@pytest.mark.parametrize("timeout_ms, advised", [
+    (1000, None), (5000, None), (5001, "2500"), (60000, "30000")])
+def test_check_warns_of_a_timeout_that_is_raised_alone(conf_file, timeout_ms,
+                                                       advised):
+    targets = [dict(address=f"127.0.0.{number}:9", timeout_ms=value,
+                    tsig=wire.Key("t.example.", b"t" * 32).config())
+               for number, value in enumerate([1000, timeout_ms], start=1)]
+
+    def advice(deadline_ms):
+        done = run("-n", "-f",
+                   conf_file(targets, client_deadline_ms=deadline_ms))
+        assert done.returncode == 0
+        return re.findall(r"set client_deadline_ms = (\d+)", done.stderr)
+    assert advice(400) == ([advised] if advised else [])
+    if advised:
+        assert advice(int(advised) - 1) == [advised]
+        assert not advice(int(advised))
+
+
 @needs.root
 def test_check_reads_as_the_service_user(conf_file, stack):
     """A reload reads the files as that user, too."""
