@@ -90,6 +90,16 @@ check_database() {
   all_zones=$(pdnsutil list-all-zones 2>/dev/null)
 }
 
+check_backend() {
+  value "$active" launch | grep -qw lmdb || return 0
+  case $(pdnsutil --version 2>&1) in
+  *'pdnsutil 4.'*)
+    object 'with LMDB, PowerDNS 4 keeps the records of a name that it' \
+        'reports as deleted. Upgrade to PowerDNS 5, or put the zones into' \
+        'an SQL database and remove lmdb from launch.' ;;
+  esac
+}
+
 check_key() {
   keys=$(pdnsutil list-tsig-keys 2>/dev/null) || refuse 'cannot list the keys.'
   case $(printf '%s\n' "$keys" | sed 's/\. / /g; s/.*/<&>/') in
@@ -191,6 +201,7 @@ check_include_dir() {
 check_all() {
   has_objection=false
   check_database
+  check_backend
   [ -z "$key" ] || check_key
   for zone; do
     check_zone "$zone"
@@ -224,11 +235,16 @@ allow() {
   printf '%s: added %s %s\n' "$1" "$2" "$3"
 }
 
-allow_zones() {
-  if [ -n "$key" ] && ! $has_key; then
+install_key() {
+  if $has_key; then
+    printf 'the key %s is there already, with the same secret\n' "$key"
+  else
     quietly pdnsutil import-tsig-key "$key" "$algorithm" "$secret"
     printf 'imported the key %s\n' "$key"
   fi
+}
+
+allow_zones() {
   for zone; do
     # The key comes first: a zone without one accepts unsigned updates.
     if [ -n "$key" ]; then
@@ -240,6 +256,21 @@ allow_zones() {
       [ -n "$key" ] || allow "$zone" ALLOW-AXFR-FROM "$address"
     done
   done
+}
+
+# Names the keys besides ours that may update any of the zones. One of them may
+# be a former key of ddns-mux.
+list_other_keys() {
+  others=$(pdnsutil list-tsig-keys 2>/dev/null | sed 's/\.\{0,1\} .*//' |
+      grep -Fvix -e "${key%.}") || return 0
+  # A Lua policy replaces the metadata, and can allow any key.
+  if [ -z "$(value "$active" lua-dnsupdate-policy-script)" ]; then
+    others=$(for zone; do metadata "$zone" TSIG-ALLOW-DNSUPDATE; done |
+        grep -Fix -e "$others") || return 0
+  fi
+  printf 'these other keys may also update the zones: %s\n' \
+      "$(printf '%s\n' "$others" | sort -fu | paste -s -d ' ' -)"
+  echo 'if nothing uses one of them, run "pdnsutil delete-tsig-key KEY"'
 }
 
 restart() {
@@ -271,8 +302,10 @@ main() {
     store allow-dnsupdate-from ''
     store dnsupdate yes
   fi
+  [ -z "$key" ] || install_key
   allow_zones "$@"
   activate
+  list_other_keys "$@"
   ! is_on "$active" disable-axfr ||
       echo 'warning: no zone can be synced while disable-axfr is set' >&2
   echo 'PowerDNS is set up for ddns-mux'
