@@ -4,8 +4,7 @@
 #	sh style.sh SRCDIR
 set -eu
 cd "$1"
-# The output of clang-format varies between versions; 14 is the reference.
-sh tests/lint/require.sh clang-format-14 dash flake8 gcc mandoc shellcheck
+sh tests/lint/require.sh dash flake8 gcc mandoc shellcheck
 failed=0
 
 error() {
@@ -20,8 +19,14 @@ scripts=$(find src tests -name '*.sh')
 
 # shellcheck disable=SC2046,SC2086
 set -- $sources $headers $(find tests -name '*.[ch]')
-clang-format-14 --dry-run -Werror "$@" >&2 ||
-    error "formatting differs from clang-format"
+# The output of clang-format varies between versions; 14 is the reference.
+# Debian 13 lacks it, so only CI requires it.
+if sh tests/lint/require.sh clang-format-14; then
+	clang-format-14 --dry-run -Werror "$@" >&2 ||
+	    error "formatting differs from clang-format"
+elif [ -n "${CI-}" ]; then
+	error "the formatting cannot be checked"
+fi
 found=$(awk 'FNR == 1 && $0 != "/* SPDX-License-Identifier: ISC */" {
 	print FILENAME }' "$@")
 [ -z "$found" ] || error "no SPDX line: $found"
