@@ -1,9 +1,8 @@
 # SPDX-License-Identifier: ISC
-"""The upgrade from 0.9.0 and the way back, with a synced zone under load. That
-release stays the oldest for all of 1.x; see COMPATIBILITY in ddns-mux(8)."""
+"""Upgrades, downgrades and mixed pairs, with a synced zone under load. The old
+releases stay the same for all of 1.x; see COMPATIBILITY in ddns-mux(8)."""
 import concurrent.futures
 import itertools
-import os
 import subprocess
 
 import dns.exception
@@ -21,25 +20,27 @@ from harness.real.rig import QUICK_START
 from harness.wait import wait_for
 
 pytestmark = pytest.mark.slow
-OLDEST_RELEASE = "779a80545c6b7268cbcf330852a29aeda4f0cea2"
+OLDEST_FORMAT = "779a80545c6b7268cbcf330852a29aeda4f0cea2"  # 0.9.0
+OLDEST_PEER = "c07fc58034020d548529d3dbce1ccfddb084aad0"  # 1.1.0
 CLIENTS = 4
 UPDATES_PER_PHASE = 60
 RETRY_S = 0.5  # Kea's dns-server-timeout
 
 
-@pytest.fixture(scope="module", name="oldest")
-def fixture_oldest(tmp_path_factory):
-    """The path of ddns-mux 0.9.0: OLD_DDNS_MUX, or else a new build."""
-    if "OLD_DDNS_MUX" in os.environ:
-        return os.environ["OLD_DDNS_MUX"]
+def build_release(commit, directory):
+    """Returns the path of its ddns-mux."""
     git = f"git -C '{ROOT}'"
-    if subprocess.call(f"{git} cat-file -e {OLDEST_RELEASE}", shell=True):
-        pytest.skip("0.9.0 is not in the git history")
-    directory = tmp_path_factory.mktemp("oldest")
-    subprocess.run(f"{git} archive {OLDEST_RELEASE} | tar -x && "
+    if subprocess.call(f"{git} cat-file -e {commit}", shell=True):
+        pytest.skip("the old release is not in the git history")
+    subprocess.run(f"{git} archive {commit} | tar -x && "
                    "autoreconf -fi && ./configure -q CFLAGS=-O0 && make -s -j2",
                    shell=True, cwd=directory, check=True)
     return str(directory / "ddns-mux")
+
+
+@pytest.fixture(scope="module", name="oldest")
+def fixture_oldest(tmp_path_factory):
+    return build_release(OLDEST_PEER, tmp_path_factory.mktemp("oldest"))
 
 
 class Load:
@@ -95,6 +96,24 @@ class Load:
         wait_for(lambda: len(self.acknowledged) >= goal or
                  any(client.done() for client in self.clients),
                  "updates are not acknowledged")
+
+
+def test_records_of_the_oldest_format_are_read(rig, tmp_path_factory):
+    """Only they tell which server has missed an update, or was restored."""
+    binary = build_release(OLDEST_FORMAT, tmp_path_factory.mktemp("format"))
+    old, source, second, _ = rig.quick_start(*KINDS, binary=binary)
+    backup = source.backup()
+    with second.stopped():
+        with Load(rig.control, old.udp[1]) as load:
+            load.proceed()
+        old.update("delete www")
+        old.stop()
+    new, *_ = rig.quick_start()
+    rig.converge(new)
+    source.restore(backup)
+    rig.converge(new)
+    rig.edit(source, 'add www 60 TXT "after"')
+    rig.wait_and_compare(new)
 
 
 def test_upgrade_and_downgrade_lose_no_update(rig, oldest):
