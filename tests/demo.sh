@@ -447,7 +447,6 @@ edit_directly()
 # they be in $build itself, where the tests would prefer them to a newer Kea.
 copy_kea()
 {
-	rm -f "$build/kea-dhcp-ddns" "$build/kea-dhcp4" # left by 1.1.0
 	mkdir -p "$copies"
 	install "$(command -v kea-dhcp-ddns)" "$(command -v kea-dhcp4)" "$copies"
 }

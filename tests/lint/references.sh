@@ -62,7 +62,6 @@ check_links()
 
 found=$(
 	grep -rlI 'doc/[A-Zd]' README Makefile.am conf debian doc src tests |
-	    grep -vx doc/NEWS |
 	    while read -r file; do
 		check_references "$file"
 	done

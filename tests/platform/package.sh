@@ -111,13 +111,11 @@ check_files()
 	    error "unexpected file list"
 }
 
-# debian/changelog and the latest release in doc/NEWS must match configure.ac.
+# debian/changelog must match configure.ac.
 check_versions()
 {
 	version=$("$root/usr/sbin/ddns-mux" -V | sed -n 's/^ddns-mux //p')
 	assert_eq "debian/changelog" "$version" "$packaged"
-	assert_eq doc/NEWS "$version" \
-	    "$(awk '/^ddns-mux [0-9]/ { print $2; exit }' "$top/doc/NEWS")"
 }
 
 # check_exposure UNIT THRESHOLD: systemd's score runs from 0 (confined) to 100.

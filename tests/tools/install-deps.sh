@@ -14,8 +14,7 @@ PATH=$PATH:/usr/sbin:/sbin
 
 # Each line has a set, a Debian package, and the ways to detect it: a command,
 # pc:PKG-CONFIG-MODULE, py:PYTHON-MODULE, or a file name pattern.  A package
-# marked "?" is left out if the Debian release does not have it.  Its
-# tests are then skipped, but the lint fails.
+# marked "?" is left out if the Debian release does not have it.
 requirements='
 build	gcc	gcc
 build	libc6-dev	/usr/include/stdio.h
@@ -73,6 +72,7 @@ e2e	faketime	faketime
 e2e	openssl	openssl
 e2e	isc-dhcp-server?	dhcpd
 e2e	keepalived	keepalived
+e2e	jq	jq
 e2e	unbound	unbound
 e2e	dnsmasq-base	dnsmasq
 e2e	ddclient	ddclient

@@ -94,7 +94,7 @@ void replay_init(struct replay *replay, size_t nsets,
 
 /*
  * Looks up an authenticated update by its MAC, and records it if it is new
- * (ddns-mux(8), "Replay protection"). now_s is the Unix time. With
+ * (doc/design/THREATS.md 2). now_s is the Unix time. With
  * REPLAY_RESEND, *entry points to the cached result.
  */
 enum replay_result replay_check(struct replay *replay,
