@@ -489,6 +489,23 @@ def test_probe_tests_the_grants_of_bind_without_sync(rig, grant, settings,
                                              status=status))
 
 
+def test_probe_warns_if_narrowed_names_leave_out_the_reverse_zone(rig):
+    server = rig.add("knot")
+    names = [f"*.dhcp.{FORWARD}"]
+
+    def key():
+        return CLIENT_KEY.config(**KEA, zones=[FORWARD, REVERSE4], names=names)
+    daemon = rig.daemon(sync_zones=[], keys=[key()])
+    assert daemon.ctl("probe", server.name, FORWARD) == OK + "\n"
+    names += re.findall('warning: .* add "(.*)" to its "names"',
+                        daemon.ctl("probe", server.name, REVERSE4))
+    daemon.keys = [key()]
+    daemon.reload()
+    assert daemon.ctl("probe", server.name, REVERSE4) == OK + "\n"
+    daemon.update(f"add 7 60 PTR pc.dhcp.{FORWARD}", zone=REVERSE4,
+                  key=CLIENT_KEY)
+
+
 @pytest.mark.parametrize("kind", ["bind", "knot"])
 def test_probe_tests_the_type_ptr_without_sync(rig, kind):
     server = rig.add(kind)
