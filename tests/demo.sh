@@ -332,6 +332,7 @@ mux_settings()
 	  name = "demo-client.";
 	  algorithm = "hmac-sha256";
 	  key_file = "demo-client.key";
+	  zones = [ "$zone", "$reverse" ];
 	};
 	targets = (
 	  $(target_group target-1 "$port_1"),
@@ -566,7 +567,7 @@ install_powerdns target-2 "$port_2"
 start_powerdns target-1 "$port_1"
 start_powerdns target-2 "$port_2"
 second=$started
-heading "starting ddns-mux on $host:$port, with sync for $zone"
+heading "starting ddns-mux on $host:$port, with two synced zones"
 start_mux
 ctl wait --timeout 60
 # In a container, root may be unable to change to another user.

@@ -175,10 +175,25 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 	return found != NULL && found->len == zone->len;
 }
 
+/* Returns whether some client may update one of these zones that is not
+ * synced. */
+static bool
+has_unsynced_zone(const struct conf *conf, const struct zone_set *zones)
+{
+	size_t i;
+
+	for (i = 0; i < zones->count; i++) {
+		if (!conf_is_synced(conf, &zones->names[i]) &&
+		    conf_is_updatable(conf, &zones->names[i]))
+			return true;
+	}
+	return false;
+}
+
 bool
 conf_has_unsynced_zones(const struct conf *conf)
 {
-	size_t i, k;
+	size_t i;
 
 	for (i = 0; i < conf->nclients; i++) {
 		const struct zone_set *zones = &conf->clients[i].zones;
@@ -187,10 +202,13 @@ conf_has_unsynced_zones(const struct conf *conf)
 			continue;
 		if (zones->count == 0)
 			return true; /* it may update every zone */
-		for (k = 0; k < zones->count; k++) {
-			if (!conf_is_synced(conf, &zones->names[k]))
-				return true;
-		}
+		if (has_unsynced_zone(conf, zones))
+			return true;
+	}
+	/* A target can list a child of a synced zone. */
+	for (i = 0; i < conf->ntargets; i++) {
+		if (has_unsynced_zone(conf, &conf->targets[i].zones))
+			return true;
 	}
 	return false;
 }

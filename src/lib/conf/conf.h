@@ -313,7 +313,7 @@ uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /* Returns whether some client key, other than CONF_RECORD_KEY, is not limited
- * to a list of synced zones. */
+ * to a list of synced zones, or may update an unsynced zone of a target. */
 bool conf_has_unsynced_zones(const struct conf *conf);
 /*
  * Returns the targets of a zone, or of a name in it: those whose "zones" have

@@ -8,7 +8,7 @@ from harness import mux
 from harness.host.namespace import free_port
 from harness.mux.control_client import ctl_json, refused_waits, zone_status
 from harness.scripted import fake
-from harness.scripted.sync import add_address
+from harness.scripted.sync import SYNCED, add_address
 from harness.wait import TIMEOUT_S, wait_for
 from harness.wire import GOLDEN_KEY, ZONE
 
@@ -38,6 +38,17 @@ def test_wait_says_which_zones_it_does_not_compare(synced, pair, zones,
     daemon = synced(pair, keys=[GOLDEN_KEY.config(zones=zones)])
     assert ('run "ddns-muxctl compare"' in daemon.ctl("wait")) == is_told
     assert ctl_json(daemon, "wait")["ok"]
+
+
+def test_wait_names_compare_for_a_child_zone_of_the_targets(synced, pair):
+    zones = [*SYNCED["sync_zones"], f"lab.{ZONE}"]
+    daemon = synced([server.config() | {"zones": zones} for server in pair],
+                    keys=[GOLDEN_KEY.config(zones=[ZONE])])
+    assert 'run "ddns-muxctl compare"' in daemon.ctl("wait")
+
+
+def test_wait_does_not_advise_comparing_one_target(start, targets):
+    assert start(targets("one"), control_socket=True).ctl("wait") == ""
 
 
 def test_wait_blocks_until_targets_are_in_sync(start, targets):
