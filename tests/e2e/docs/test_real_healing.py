@@ -160,11 +160,10 @@ def start_prometheus(site):
 
 
 @pytest.mark.large_package
-@pytest.mark.parametrize("limit_s, alert, status", [
-    (0, "DdnsMuxRepairFailing", 0), (3 * TIMER_S, "DdnsMuxRepairOverdue", 1)])
-def test_alert_fires_while_kea_dhcp_ddns_is_stopped(booted, limit_s, alert,
-                                                    status):
-    """Without a limit, this is a site that has only been upgraded from 1.0."""
+@pytest.mark.parametrize("limit_s, alert", [
+    (0, "DdnsMuxRepairFailing"), (3 * TIMER_S, "DdnsMuxRepairOverdue")])
+def test_alert_fires_while_kea_dhcp_ddns_is_stopped(booted, limit_s, alert):
+    """Without a limit, two failed repairs make the state "degraded"."""
     def is_firing():
         return alert in kea.shell(
             "promtool query instant http://127.0.0.1:9090 "
@@ -179,7 +178,8 @@ def test_alert_fires_while_kea_dhcp_ddns_is_stopped(booted, limit_s, alert,
     phone = new_host(site, "phone")
     wait_for(is_firing, "the alert does not fire", GIVE_UP_LIMIT_S)
     wait_for_line(site, REPAIR, "see the log of kea-dhcp-ddns")
-    assert kea.shell("ddns-muxctl status").returncode == status
+    wait_for(lambda: kea.shell("ddns-muxctl status").returncode == 1,
+             "the state is not degraded", GIVE_UP_LIMIT_S)
     kea.restart(D2)
     wait_for_records(site, [phone])
     wait_for(lambda: not is_firing(), "the alert does not end", LIMIT)
