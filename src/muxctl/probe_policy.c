@@ -108,36 +108,18 @@ choose_key(const struct conf *conf, const struct name *zone)
 	return chosen;
 }
 
-/* Returns a key for leases that lists the zone, or else NULL. */
-static const struct conf_client *
-find_lease_key(const struct conf *conf, const struct name *zone)
+const struct conf_client *
+probe_policy_find_excluded_key(const struct conf *conf, const struct name *zone)
 {
-	const struct conf_client *key;
+	const struct conf_client *key = choose_key(conf, zone);
 
+	if (key != NULL && is_for_leases(key))
+		return NULL;
 	for (key = conf->clients; key < conf->clients + conf->nclients; key++) {
 		if (is_for_leases(key) && zone_set_contains(&key->zones, zone))
 			return key;
 	}
 	return NULL;
-}
-
-/* Returns whether Kea's key lists the zone, although its "names" exclude all of
- * it. That happens to reverse zones when the names are narrowed. */
-static bool
-warn_of_excluded_zone(const struct conf *conf, const struct name *zone,
-    struct sbuf *text)
-{
-	const struct conf_client *listing = find_lease_key(conf, zone);
-	const struct conf_client *usable = choose_key(conf, zone);
-	char key[NAME_TEXT_MAX], zone_text[NAME_TEXT_MAX];
-
-	if (listing == NULL || (usable != NULL && is_for_leases(usable)))
-		return false;
-	sbuf_addf(text,
-	    "the key %.300s may update no name here; add \"*.%.300s\" to its "
-	    "\"names\"",
-	    name_text(&listing->tsig.name, key), name_text(zone, zone_text));
-	return true;
 }
 
 /* Adds an update that changes nothing: it deletes an RRset, provided that there
@@ -254,6 +236,5 @@ probe_policy_test(struct probe_client *client, const struct conf *conf,
 		return is_for_leases(key) ? POLICY_REFUSES_LEASES
 					  : POLICY_NARROW;
 	}
-	return warn_of_excluded_zone(conf, zone, text) ? POLICY_NARROW
-						       : POLICY_ALLOWS;
+	return POLICY_ALLOWS;
 }

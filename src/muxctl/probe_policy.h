@@ -23,5 +23,12 @@ enum probe_policy_result {
  */
 enum probe_policy_result probe_policy_test(struct probe_client *client,
     const struct conf *conf, const struct name *zone, struct sbuf *text);
+/*
+ * Returns a key for leases that lists the zone in its "zones", if the "names"
+ * of all such keys exclude the whole zone. Otherwise returns NULL.
+ */
+const struct conf_client *
+probe_policy_find_excluded_key(const struct conf *conf,
+    const struct name *zone);
 
 #endif

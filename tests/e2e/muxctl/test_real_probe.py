@@ -489,13 +489,14 @@ def test_probe_tests_the_grants_of_bind_without_sync(rig, grant, settings,
                                              status=status))
 
 
-def test_probe_warns_if_narrowed_names_leave_out_the_reverse_zone(rig):
+@pytest.mark.parametrize("synced", [[], [REVERSE4]], ids=["plain", "synced"])
+def test_probe_warns_if_narrowed_names_leave_out_the_reverse_zone(rig, synced):
     server = rig.add("knot")
     names = [f"*.dhcp.{FORWARD}"]
 
     def key():
         return CLIENT_KEY.config(**KEA, zones=[FORWARD, REVERSE4], names=names)
-    daemon = rig.daemon(sync_zones=[], keys=[key()])
+    daemon = rig.daemon(sync_zones=synced, keys=[key()])
     assert daemon.ctl("probe", server.name, FORWARD) == OK + "\n"
     names += re.findall('warning: .* add "(.*)" to its "names"',
                         daemon.ctl("probe", server.name, REVERSE4))
