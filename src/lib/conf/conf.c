@@ -175,16 +175,13 @@ conf_is_synced(const struct conf *conf, const struct name *zone)
 	return found != NULL && found->len == zone->len;
 }
 
-/* Returns whether some client may update one of these zones that is not
- * synced. */
 static bool
 has_unsynced_zone(const struct conf *conf, const struct zone_set *zones)
 {
 	size_t i;
 
 	for (i = 0; i < zones->count; i++) {
-		if (!conf_is_synced(conf, &zones->names[i]) &&
-		    conf_is_updatable(conf, &zones->names[i]))
+		if (!conf_is_synced(conf, &zones->names[i]))
 			return true;
 	}
 	return false;
@@ -205,7 +202,6 @@ conf_has_unsynced_zones(const struct conf *conf)
 		if (has_unsynced_zone(conf, zones))
 			return true;
 	}
-	/* A target can list a child of a synced zone. */
 	for (i = 0; i < conf->ntargets; i++) {
 		if (has_unsynced_zone(conf, &conf->targets[i].zones))
 			return true;

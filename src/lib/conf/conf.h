@@ -293,8 +293,9 @@ void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
 /*
  * Returns a zone that both configurations sync, and whose edit source in new
- * did not get its updates in old, or else NULL. A target keeps its identity if
- * it keeps either its name or its server.
+ * did not get its updates in old, although another of its targets did. Returns
+ * NULL if there is none. A target keeps its identity if it keeps either its
+ * name or its server.
  */
 const struct name *conf_diff_find_unfilled_source(const struct conf *old,
     const struct conf *new);
@@ -313,7 +314,7 @@ uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */
 bool conf_is_synced(const struct conf *conf, const struct name *zone);
 /* Returns whether some client key, other than CONF_RECORD_KEY, is not limited
- * to a list of synced zones, or may update an unsynced zone of a target. */
+ * to a list of synced zones, or a target lists an unsynced zone. */
 bool conf_has_unsynced_zones(const struct conf *conf);
 /*
  * Returns the targets of a zone, or of a name in it: those whose "zones" have

@@ -275,6 +275,21 @@ had_zone(const struct conf *old, const struct conf_target *target,
 	return false;
 }
 
+/* Returns the targets of a zone in new that also got it in old. */
+static target_set
+find_filled(const struct conf *old, const struct conf *new,
+    const struct name *zone)
+{
+	target_set filled = TARGETS_EMPTY;
+	size_t t;
+
+	TARGETS_FOREACH (t, conf_zone_targets(new, zone)) {
+		if (had_zone(old, &new->targets[t], zone))
+			targets_add(&filled, t);
+	}
+	return filled;
+}
+
 const struct name *
 conf_diff_find_unfilled_source(const struct conf *old, const struct conf *new)
 {
@@ -283,9 +298,13 @@ conf_diff_find_unfilled_source(const struct conf *old, const struct conf *new)
 	for (i = 0; i < new->sync_zones.count; i++) {
 		const struct name *zone = &new->sync_zones.names[i];
 		size_t source = conf_edit_source(new, zone);
+		target_set filled;
 
-		if (source != TARGET_NONE && conf_is_synced(old, zone) &&
-		    !had_zone(old, &new->targets[source], zone))
+		if (source == TARGET_NONE || !conf_is_synced(old, zone))
+			continue;
+		filled = find_filled(old, new, zone);
+		if (!targets_is_empty(filled) &&
+		    !targets_contain(filled, source))
 			return zone;
 	}
 	return NULL;

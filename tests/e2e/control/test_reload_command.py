@@ -46,6 +46,15 @@ def test_edit_source_must_have_had_the_zone(start, targets, before, after,
     assert ("edit source two is new to" in text) == is_refused
 
 
+def test_only_server_can_be_replaced_as_the_edit_source(start, targets):
+    """No other server has edits to lose, or could be the source meanwhile."""
+    one, two = targets("one", "two")
+    settings = dict(control_socket=True, sync_zones=ZONE)
+    daemon = start([one], sync_edits_from="one", **settings)
+    daemon.rewrite([two], sync_edits_from="two", **settings)
+    assert "target two: added" in daemon.ctl("reload")
+
+
 @pytest.mark.bsd_sandbox
 def test_toml_is_recognised(controlled):
     """By a reload, which is sandboxed, and by ddns-muxctl itself."""

@@ -40,8 +40,9 @@ def test_wait_says_which_zones_it_does_not_compare(synced, pair, zones,
     assert ctl_json(daemon, "wait")["ok"]
 
 
-def test_wait_names_compare_for_a_child_zone_of_the_targets(synced, pair):
-    zones = [*SYNCED["sync_zones"], f"lab.{ZONE}"]
+@pytest.mark.parametrize("zone", [f"lab.{ZONE}", "example.net"])
+def test_wait_names_compare_for_a_zone_of_the_targets(synced, pair, zone):
+    zones = [*SYNCED["sync_zones"], zone]
     daemon = synced([server.config() | {"zones": zones} for server in pair],
                     keys=[GOLDEN_KEY.config(zones=[ZONE])])
     assert 'run "ddns-muxctl compare"' in daemon.ctl("wait")
