@@ -9,7 +9,7 @@ from typing import NamedTuple
 
 from harness.real import ZONES
 from harness.scripted.zone import apply_record
-from harness.wire import GOLDEN_KEY, NOERROR, SOA
+from harness.wire import DHCID, GOLDEN_KEY, NOERROR, SOA
 from history import Write, stamps_in
 from updates import is_internal, parse, zone_of
 
@@ -223,11 +223,16 @@ class Checker:
         return None
 
     def may_conflict(self, name, contents):
-        """Guarantee 3. A conflict needs an edit or L8, and a source with the
-        right to edit leaves none."""
+        """Guarantee 3. A conflict needs an edit or L8. A source with the right
+        to edit leaves one only to keep a record that was added by hand: on
+        another target, or where a lease has overtaken it."""
         if self.source is not None and has_right(contents[self.source],
                                                  zone_of(name)):
-            return False
+            is_leased = any(rtype == DHCID for content in contents
+                            for rtype, _ in content.get(name, ()))
+            return any(c.is_edit and c.update.result(EMPTY) and
+                       (self.is_stray(c) or is_leased)
+                       for c in self.changes[name])
         return (any(change.is_edit for change in self.changes[name]) or
                 any(loss.keeps_records for loss in self.history.losses))
 

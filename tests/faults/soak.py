@@ -14,7 +14,9 @@ import time
 import checker
 import plan
 import run
+import updates
 import world
+from harness import mux
 
 DAYS = 35  # however long the soak is
 ROUND_S = 10  # at least; this sets the load
@@ -73,10 +75,25 @@ class Soak(run.Run):
         await self.inject_faults()
         self.totals.update(f"faults: {f.kind}" for f in self.plan.faults)
         await self.delete_refused()  # fails if a mux accepts no updates
-        await self.converge()
-        await self.check_status("OK")
-        await self.wait_and_compare()
+        is_different = await self.converge()
+        await self.check_status("OK", *["degraded"] * is_different)
+        if not (is_different and await self.has_conflicts()):
+            await self.check_status("OK")
+            await self.wait_and_compare()
         await self.sample()
+
+    async def resolve_conflicts(self):
+        """Decides for the edit source, as an operator would."""
+        names = checker.different(await self.world.contents())
+        source = self.world.targets[self.plan.edit_source].name
+        for name in names:
+            await asyncio.to_thread(
+                mux.muxctl, "-f", self.world.daemons[0].now.file, "sync",
+                updates.zone_of(name), "--from", source, "--name", name,
+                "--yes")
+        if names:
+            self.totals["conflicts resolved"] += len(names)
+            await self.wait_and_compare()
 
     async def check(self, title, phase):
         """Runs a phase and checks it. The next one starts from its result."""
@@ -90,6 +107,8 @@ class Soak(run.Run):
             self.evidence += [line, result.evidence]
         if result.failures:
             self.failed_rounds.append(title)
+        else:
+            await self.resolve_conflicts()
         self.start = (await self.world.contents())[0]
         self.world.forget()
 
