@@ -43,7 +43,9 @@ def test_loss_on_the_source_is_held_for_the_operator(rig, lose, reason):
     lose(source)
     daemon.ctl("verify")
     daemon.wait_reason(source, reason)
-    assert reason in " ".join(daemon.ctl("status", status=1).split())
+    # A further pass can show the source as "being refilled" for a moment.
+    eventually(lambda: reason in " ".join(
+        daemon.ctl("status", status=1).split()), True)
 
     for first in range(0, 900, 300):
         daemon.update(*(f"add new{first + n} 60 A 192.0.2.1"
