@@ -171,6 +171,10 @@ class TracingKeaD2(KeaD2):
 
 def start_server(rig, kind, name, rows):
     server = RIG_CLASSES[kind](rig.directory / name, [KEY], TABLE_ZONES)
+    if kind == "pdns":
+        # By default it drops a datagram that has waited for 1.5 s, which
+        # happens to the control on a busy host.
+        server.TEMPLATE += f"queue-limit={mux.ENDLESS_MS}\n"
     # This Knot applies a change of only the TTL if another change happens to
     # arrive with it (doc/SERVERS.md 3.3), so even two controls would differ.
     ignores_new_ttl = kind == "knot" and knot_version() >= (3, 5, 4)
