@@ -75,7 +75,7 @@ lookup_records_line_type(const char *line)
 	    sscanf(line, "%*s %9s", text) == 1 && type_from_text(text, &type);
 
 	assert(is_valid);
-	return type;
+	return is_valid ? type : 0;
 }
 
 bool
