@@ -97,7 +97,8 @@ def metrics():
 
 
 def test_images_forward_repair_and_serve_metrics(tmp_path):
-    sources = {"/srv/ddns-mux": tmp_path / "conf", "metrics": tmp_path / "out"}
+    sources = {"/srv/ddns-mux": tmp_path / "conf", "metrics": tmp_path / "out",
+               "state": tmp_path / "state"}
     for directory in sources.values():
         directory.mkdir()
         directory.chmod(0o755)
