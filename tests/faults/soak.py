@@ -86,11 +86,12 @@ class Soak(run.Run):
         """Decides for the edit source, as an operator would."""
         names = checker.different(await self.world.contents())
         source = self.world.targets[self.plan.edit_source].name
+        daemon = self.world.daemons[0]
         for name in names:
             await asyncio.to_thread(
-                mux.muxctl, "-f", self.world.daemons[0].now.file, "sync",
+                mux.muxctl, "-f", daemon.now.file, "sync",
                 updates.zone_of(name), "--from", source, "--name", name,
-                "--yes")
+                "--yes", env=daemon.clock.environment)
         if names:
             self.totals["conflicts resolved"] += len(names)
             await self.wait_and_compare()
