@@ -9,6 +9,7 @@ from harness.real import FORWARD, REVERSE4
 from harness.real.kea import claim
 from harness.real.keys import KEY
 from harness.real.kinds import KINDS, RIG_CLASSES
+from harness.real.sync_cases import LEASES, delete_leases
 from harness.real.zones import DNSSEC_TYPES, EVERY_TYPE, STATIC, data, serial
 
 RECORDS = STATIC + "".join(f"{name} 120 {rtype} {rdata}\n"
@@ -86,6 +87,19 @@ def test_dump_comes_from_a_server_that_is_in_sync(rig):
     unnamed = dump(daemon, FORWARD, status=3)
     assert not unnamed.stdout and "name one" in unnamed.stderr
     assert f"new.{FORWARD}" in dump(daemon, FORWARD, other.name).stdout
+
+
+def test_conflict_stops_no_backup(rig):
+    """The source has lost many names, so its copy must not become the dump."""
+    daemon, source, other = rig.quick_start("pdns", "knot", records=LEASES)
+    delete_leases(daemon, source, 20)
+    daemon.ctl("wait", status=1)
+    done = dump(daemon, FORWARD)
+    assert f"{other.name}: warning" in done.stderr and "conflict" in done.stderr
+    assert data(load(rig, "bind", done.stdout)) == data(rig.control)
+    assert "conflict" in dump(daemon, FORWARD, source.name).stderr
+    with other.stopped():
+        assert not dump(daemon, FORWARD, status=3).stdout
 
 
 def test_renamed_target_needs_a_reload(rig):
