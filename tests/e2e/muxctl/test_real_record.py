@@ -29,7 +29,7 @@ def start(rig, *kinds, source=True, keys=KEYS, **settings):
     """Returns a daemon with the keys of "init", and its targets."""
     begin = rig.quick_start if source else rig.start
     return begin(*kinds, keys=keys, listen_udp=f"{HOST}:{free_port()}",
-                 **settings)
+                 state_dir=str(rig.directory), **settings)
 
 
 def record(daemon, command, status=0):

@@ -37,7 +37,9 @@ struct passes {
 	size_t source;
 	target_set uninterrupted, connected, disabled;
 	struct diff_baseline *baseline; /* or NULL */
-	const struct summary *summary; /* or NULL */
+	/* If NULL, each pass has a summary that matches its second target. */
+	const struct summary *summary;
+	struct summary assumed;
 	struct diff diff;
 	struct plan plan;
 	struct edit_state edits;
@@ -88,9 +90,11 @@ plan_pass(struct passes *p, const struct copy copies[COPIES])
 	for (t = 0; t < COPIES && copies[t].stamp != NULL; t++)
 		targets_add(&targets, t);
 	diff_free(&p->diff);
-	p->diff = (struct diff){
-	    .zone = &sync_zone, .baseline = p->baseline, .summary = p->summary};
+	p->diff = (struct diff){.zone = &sync_zone,
+	    .baseline = p->baseline,
+	    .summary = p->summary != NULL ? p->summary : &p->assumed};
 	read = transfer_copies(&p->diff, copies);
+	summary_renew(&p->assumed, p->diff.summaries, targets_only(1));
 	p->plan = (struct plan){.targets = targets,
 	    .enabled = targets_without(targets, p->disabled),
 	    .edit_source = p->source,

@@ -253,50 +253,60 @@ test_version_of_an_edit(void **state)
 #define LEASE "a40 z40"
 #define NEW_LEASE "a50 z50"
 
+/* What is left of the first pass in the second. */
+enum memory { MEMORY_ALL, MEMORY_SUMMARY, MEMORY_NONE, MEMORIES };
+
 /* A pass finds all targets equal, and the next one finds the copies. */
 static const struct kept_row {
 	const char *name;
 	const char *stamp, *records; /* in the first pass */
 	struct copy copies[COPIES];
-	target_set pinned;
-	target_set after_restart; /* pinned by the summary alone */
+	target_set pinned[MEMORIES];
 	target_set undone;
+	bool was_source_down;
 } kept_rows[] = {
     /* Another target is edited. */
-    {"added", "", "", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, 2,
-	.after_restart = 2},
-    {"changed", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "a2"}}, 2,
-	.after_restart = 2},
-    {"its TTL", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "A1"}}, 2,
-	.after_restart = 2},
+    {"added", "", "", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}},
+	.pinned = {2, 2, 2}},
+    {"changed", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "a2"}},
+	.pinned = {2, 2, 2}},
+    {"its TTL", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", "A1"}},
+	.pinned = {2, 2, 2}},
     {"at a stamped name", "a50", "a1",
-	{{FLAGGED, "a50", "a1"}, {CURRENT, "a50", "a1 a2"}}, 2,
-	.after_restart = 2},
+	{{FLAGGED, "a50", "a1"}, {CURRENT, "a50", "a1 a2"}},
+	.pinned = {2, 2, 2}},
     {"on one of three", "", "a1",
-	{{FLAGGED, "", "a1"}, {CURRENT, "", "a1"}, {CURRENT, "", "a2"}}, 4,
-	.after_restart = 4},
+	{{FLAGGED, "", "a1"}, {CURRENT, "", "a1"}, {CURRENT, "", "a2"}},
+	.pinned = {4, 4, 4}},
     {"on two of three", "", "",
-	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}, {CURRENT, "", "a1"}}, 6,
-	.after_restart = 6},
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}, {CURRENT, "", "a1"}},
+	.pinned = {6, 6, 6}},
     {"a third is down", "", "", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}, DOWN},
-	2, .after_restart = 2},
+	.pinned = {2, 2, 2}},
+    {"beside the pin of a third", "", "",
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}, {CURRENT, PIN, "a1"}},
+	.pinned = {6, 6, 6}},
     {"the source has no right", "", "",
-	{{CURRENT, "", ""}, {CURRENT, "", "a1"}}, 2, .after_restart = 2},
+	{{CURRENT, "", ""}, {CURRENT, "", "a1"}}, .pinned = {2, 2, 2}},
     {"both sides", "", "a1", {{FLAGGED, "", "a2"}, {CURRENT, "", "a3"}},
-	.pinned = 2},
+	.pinned = {2, 2, 2}},
+    {"both sides, and a third is unchanged", "", "a1",
+	{{FLAGGED, "", "a2"}, {CURRENT, "", "a3"}, {CURRENT, "", "a1"}},
+	.pinned = {2, 2, 6}},
     {"it has missed an update", "", "a1",
-	{{FLAGGED, "a50", "a2"}, {CURRENT, "", "a3"}}, .pinned = 2},
+	{{FLAGGED, "a50", "a2"}, {CURRENT, "", "a3"}}, .pinned = {2, 0, 0}},
     {"the source has missed an update", "", "a1",
-	{{FLAGGED, "", "a1"}, {CURRENT, "t50", "a1 a2 t1"}}, 2,
-	.after_restart = 2},
+	{{FLAGGED, "", "a1"}, {CURRENT, "t50", "a1 a2 t1"}},
+	.pinned = {2, 2, 2}},
+    {"updated while the source was down", "", "",
+	{{FLAGGED, "a50", "a1"}, {CURRENT, "a50", "a2"}}, {2, 2, 2},
+	.was_source_down = true},
     {"the source has changed a neighbour", "", "n1",
-	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n1"}}, 2, .after_restart = 2},
+	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n1"}}, .pinned = {2, 2, 2}},
     {"the neighbour is edited too", "", "n1",
-	{{FLAGGED, "", "n1"}, {CURRENT, "", "a1 n2"}}, 2, .after_restart = 2},
-    {"only the baseline vouches for the source", "", "a1 n1",
-	{{FLAGGED, "", "a1 n2"}, {CURRENT, "t50", "a1 a2 t1 n2"}}, .pinned = 2},
-    {"no target vouches for the group", "", "n1",
-	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n2"}}, .pinned = 2},
+	{{FLAGGED, "", "n1"}, {CURRENT, "", "a1 n2"}}, .pinned = {2, 2, 2}},
+    {"both have another neighbour", "", "n1",
+	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n2"}}, .pinned = {2, 2, 2}},
 
     {"deleted", "", "a1", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
 	.undone = 2},
@@ -310,81 +320,92 @@ static const struct kept_row {
     {"a missed lease replaces it", "", "",
 	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a2"}}, .undone = 2},
     {"a missed lease agrees with it", "", "",
-	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a1"}}, .pinned = 0},
+	{{FLAGGED, LEASE, "a1 z1"}, {CURRENT, "", "a1"}}, .pinned = {0}},
     {"the source is down", "", "",
-	{DOWN, {CURRENT, "", ""}, {CURRENT, "", "a1"}}, .pinned = 0},
+	{DOWN, {CURRENT, "", ""}, {CURRENT, "", "a1"}}, .pinned = {0}},
     {"the source has a malformed stamp", "", "",
 	{{FLAGGED, "!", ""}, {CURRENT, "", ""}, {CURRENT, "", "a1"}},
-	.pinned = 0},
+	.pinned = {0}},
     /* A restart forgets that the right was taken. */
     {"it is the source of another mux", "", "",
-	{{CURRENT, "", ""}, {FLAGGED, "", "a1"}}, .after_restart = 2},
+	{{CURRENT, "", ""}, {FLAGGED, "", "a1"}}, .pinned = {0, 2, 2}},
 
     /* Another target is behind. */
     {"a missed update", "", "a1", {{FLAGGED, "a50", "a2"}, {CURRENT, "", "a1"}},
-	.pinned = 0},
+	.pinned = {0}},
     {"a recent backup", "a50", "a2",
-	{{FLAGGED, "a50", "a2"}, {CURRENT, "a40", "a1"}}, .pinned = 0},
+	{{FLAGGED, "a50", "a2"}, {CURRENT, "a40", "a1"}}, .pinned = {0}},
     {"an old backup", "", "a2", {{FLAGGED, "", "a2"}, {RESTORED, "", "a1"}},
-	.pinned = 0},
+	.pinned = {0}},
 
     /* The source is edited, or behind. */
+    {"added on the source", "", "", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
+	.pinned = {0}},
     {"changed on the source", "", "a1",
-	{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}}, .pinned = 0},
+	{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}}, .pinned = {0, 0, 2}},
+    {"changed while the source was down", "", "a1",
+	{{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}}, {0, 0, 2},
+	.was_source_down = true},
+    {"changed after an update", "", "",
+	{{FLAGGED, "a50", "a2"}, {CURRENT, "a50", "a1"}}, .pinned = {0, 2, 2}},
+    {"changed beside a missed update", "", "a1",
+	{{FLAGGED, "", "a2"}, {CURRENT, "t50", "a1 t1"}}, {0, 2, 2},
+	.was_source_down = true},
     {"deleted on the source", "", "a1",
-	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, .pinned = 0},
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, .pinned = {0, 0, 2}},
     {"deleted with a neighbour", "", "a1 n1",
-	{{FLAGGED, "", ""}, {CURRENT, "", "a1 n1"}}, .pinned = 0},
+	{{FLAGGED, "", ""}, {CURRENT, "", "a1 n1"}}, .pinned = {0, 0, 2}},
+    {"deleted, and a third has missed a neighbour", "", "a1 n1",
+	{{FLAGGED, "", "n2"}, {CURRENT, "", "a1 n2"}, {CURRENT, "", "a1 n1"}},
+	.pinned = {0, 0, 6}},
     {"repeated on one of two others", "", "",
 	{{FLAGGED, "", "a1"}, {CURRENT, "", "a1"}, {CURRENT, "", ""}},
-	.pinned = 0},
+	.pinned = {0}},
     {"a lease is deleted on the source", LEASE, "a1 z1",
-	{{FLAGGED, LEASE, ""}, {CURRENT, LEASE, "a1 z1"}}, .pinned = 0},
+	{{FLAGGED, LEASE, ""}, {CURRENT, LEASE, "a1 z1"}}, .pinned = {0}},
     {"the source and a third are behind", "", "a1",
 	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}, {CURRENT, "", "a1"}},
-	.pinned = 0},
+	.pinned = {0}},
     {"the others differ at a higher version", "", "a1",
 	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}, {CURRENT, "a50", "a3"}},
-	.pinned = 0},
+	.pinned = {0}},
     {"a lease elsewhere", "", "",
-	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 1},
+	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = {1, 1, 1}},
     {"a lease of another type", "", "",
-	{{FLAGGED, "", "t1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 0},
+	{{FLAGGED, "", "t1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = {0}},
     {"an update without a lease", "", "",
-	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}}, .pinned = 0},
+	{{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}}, .pinned = {0}},
     {"a lease that has ended", "", "",
 	{{FLAGGED, "", "a1"}, {CURRENT, "*50", ""}, {CURRENT, LEASE, "a2 z1"}},
-	.pinned = 0},
+	.pinned = {0}},
     {"the source has the lease", LEASE, "a1 z1",
 	{{FLAGGED, LEASE, "a3 z1"}, {CURRENT, NEW_LEASE, "a2 z1"}},
-	.pinned = 0},
+	.pinned = {0}},
     {"a lease follows an update", "", "",
-	{{FLAGGED, "a40", "a1"}, {CURRENT, NEW_LEASE, "a2 z1"}}, .pinned = 0},
+	{{FLAGGED, "a40", "a1"}, {CURRENT, NEW_LEASE, "a2 z1"}},
+	.pinned = {0, 1, 1}},
     {"a lease follows an old record", "", "a1",
-	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = 0},
+	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = {0, 0, 1}},
 
     /* The source has an old marker. After a restart, that is a restore. */
     {"added to an old file", "", "",
-	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", ""}}, .pinned = 1},
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", ""}}, .pinned = {1}},
+    {"changed in an old file", "", "a2",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", "a2"}}, .pinned = {1}},
     {"old file: a larger RRset", "", "a1",
-	{{RESTORED_FLAGGED, "", "a1 a2"}, {CURRENT, "", "a1"}}, .pinned = 1},
-    {"old file: another type is outdated", "", "t2",
-	{{RESTORED_FLAGGED, "", "a1 t1"}, {CURRENT, "", "t2"}}, .pinned = 1},
+	{{RESTORED_FLAGGED, "", "a1 a2"}, {CURRENT, "", "a1"}}, .pinned = {1}},
     {"old file: another backup differs", "", "",
 	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", ""}, {RESTORED, "", "a2"}},
-	.pinned = 1},
-    {"old file: an outdated RRset", "", "a2",
-	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", "a2"}}, .pinned = 0},
+	.pinned = {1}},
     {"old file: a lease", "", "",
-	{{RESTORED_FLAGGED, "", "a1 z1"}, {CURRENT, "", ""}}, .pinned = 0},
+	{{RESTORED_FLAGGED, "", "a1 z1"}, {CURRENT, "", ""}}, .pinned = {0}},
+    {"old file: a name that has since been leased", LEASE, "a2 z1",
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "", "a2 z1"}}, .pinned = {0}},
     {"old file: a recent deletion", "a21", "",
-	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "a21", ""}}, .pinned = 0},
+	{{RESTORED_FLAGGED, "", "a1"}, {CURRENT, "a21", ""}}, .pinned = {0}},
     {"old file: the same version", "", "",
-	{{RESTORED_FLAGGED, "*20", "a1"}, {CURRENT, "", ""}}, .pinned = 0},
+	{{RESTORED_FLAGGED, "*20", "a1"}, {CURRENT, "", ""}}, .pinned = {0}},
 };
-
-/* What is left of the first pass in the second. */
-enum memory { MEMORY_ALL, MEMORY_SUMMARY, MEMORY_NONE };
 
 static void
 check_kept(const struct kept_row *row, enum memory memory)
@@ -394,7 +415,6 @@ check_kept(const struct kept_row *row, enum memory memory)
 	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
 	struct passes p = {
 	    .source = SOURCE, .baseline = &baseline, .summary = &summary};
-	const target_set expected[] = {row->pinned, row->after_restart, 0};
 	target_set pinned = 0, undone = 0;
 	char text[80];
 	size_t i;
@@ -406,12 +426,13 @@ check_kept(const struct kept_row *row, enum memory memory)
 	}
 	plan_pass(&p, before);
 	if (memory != MEMORY_NONE)
-		summary_renew(&summary, p.diff.summaries, p.plan.read, SOURCE,
-		    true);
+		summary_renew(&summary, p.diff.summaries, p.plan.read);
 	if (memory == MEMORY_ALL)
 		p.connected = p.plan.read;
 	else
 		baseline.is_set = p.edits.was_held = false;
+	if (row->was_source_down)
+		targets_remove(&p.connected, SOURCE);
 
 	plan_pass(&p, row->copies);
 	for (i = 0; i < p.diff.count; i++) {
@@ -425,7 +446,7 @@ check_kept(const struct kept_row *row, enum memory memory)
 		n->raise.written = n->raise.targets;
 		undone |= edit_find_undone(&p.plan.edit_view, &p.diff, n);
 	}
-	check_row_int(text, pinned, expected[memory]);
+	check_row_int(text, pinned, row->pinned[memory]);
 	check_row_int(text, undone, memory == MEMORY_ALL ? row->undone : 0);
 	free_passes(&p);
 	name_sums_free(&baseline.sums);
@@ -441,6 +462,34 @@ test_edits_that_are_kept(void **state)
 		check_kept(&kept_rows[i], MEMORY_ALL);
 		check_kept(&kept_rows[i], MEMORY_SUMMARY);
 		check_kept(&kept_rows[i], MEMORY_NONE);
+	}
+}
+
+static void
+test_revocation_pins_the_edits_of_the_source(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		target_set pinned;
+	} rows[] = {
+	    {"added", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, ONLY_SOURCE},
+	    {"changed", {{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}},
+		ONLY_SOURCE},
+	    {"deleted", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, 0},
+	    {"a lease", {{FLAGGED, "", "a1 z1"}, {CURRENT, "", ""}}, 0},
+	    {"outdated", {{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}}, 0},
+	    {"no right to lose", {{CURRENT, "", "a1"}, {CURRENT, "", ""}}, 0},
+	};
+	const struct row *row;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct passes p = {.source = SOURCE, .edits.must_revoke = true};
+
+		plan_pass(&p, row->copies);
+		check_row_int(row->name, p.diff.names->pinned, row->pinned);
+		free_passes(&p);
 	}
 }
 
@@ -654,9 +703,14 @@ test_second_edit_waits_for_a_clash_elsewhere(void **state)
 {
 	static const struct copy copies[COPIES] = {{FLAGGED, "", "a3"},
 	    {CURRENT, "a30+ t50", "a2 t1"}, {CURRENT, "a30+", "c1"}};
-	struct passes p = {.source = SOURCE, .uninterrupted = 7};
+	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
+	struct passes p = {
+	    .source = SOURCE, .uninterrupted = 7, .summary = &summary};
 
 	(void)state;
+	/* Target 2 matches the summary, so that it gets no pin. */
+	plan_pass(&p, copies);
+	summary_renew(&summary, p.diff.summaries, targets_only(2));
 	plan_pass(&p, copies);
 	assert_int_equal(p.diff.names->repair.targets, TARGETS_EMPTY);
 	free_passes(&p);
@@ -749,6 +803,7 @@ main(void)
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_edits_that_are_kept),
+	    cmocka_unit_test(test_revocation_pins_the_edits_of_the_source),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),

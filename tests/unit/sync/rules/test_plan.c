@@ -244,7 +244,7 @@ static const struct pin_row {
 	{DOWN, {CURRENT, PIN, "a1"}, {CURRENT, "", "a1"}}, .repaired = 0},
     {"the source returns",
 	{{FLAGGED, "", ""}, {CURRENT, PIN, "a1"}, {CURRENT, "", "a1"}},
-	.conflicts = 7},
+	.added = 4, .conflicts = 7},
     {"no copy can supply the name",
 	{DOWN, {CURRENT, PIN, "a1"}, {FILLING, "", ""}}, .added = 4,
 	.conflicts = 6},

@@ -30,62 +30,46 @@ add_name(struct summary_sums *sums, const struct name *name,
 	}
 }
 
-/* The rows are successive passes. The apex is in another group. */
+/* The rows are successive complete passes. The apex is in another group. */
 static void
-check_passes(size_t source)
+test_digest_stays_until_all_copies_agree(void **state)
 {
 	static const struct row {
 		const char *name;
-		const char *source, *other; /* NULL: it is down */
+		const char *copies[TARGETS];
 		const char *kept; /* NULL: the group is unknown */
 	} rows[] = {
-	    {"never equal", "a1", "a2", NULL},
-	    {"never compared", "a1", NULL, NULL},
-	    {"equal", "a1", "a1", "a1"},
-	    {"the other is edited", "a1", "a2", "a1"},
-	    {"the other is down", "a1", NULL, "a1"},
-	    {"the source is edited", "a2", "a1", NULL},
-	    {"copied, unseen, and reverted", "a1", "a2", NULL},
-	    {"equal again", "a1", "a1", "a1"},
-	    {"both are edited alike", "a1 t1", "t1 a1", "a1 t1"},
-	    {"edited while the other is down", "A1 t1", NULL, NULL},
-	    {"empty", "", "", ""},
-	    {"a lease on the source", "a1 z1", "", ""},
-	    {"different leases", "z1 a1", "a2 z2 t1", ""},
+	    {"never equal", {"a1", "a2"}, NULL},
+	    {"equal", {"a1", "a1"}, "a1"},
+	    {"the second is edited", {"a1", "a2"}, "a1"},
+	    {"the first is edited", {"a2", "a1"}, "a1"},
+	    {"both are edited", {"a2", "a3"}, "a1"},
+	    {"both are edited alike", {"a1 t1", "t1 a1"}, "a1 t1"},
+	    {"another TTL", {"A1 t1", "a1 t1"}, "a1 t1"},
+	    {"empty", {"", ""}, ""},
+	    {"a lease on the first", {"a1 z1", ""}, ""},
+	    {"different leases", {"z1 a1", "a2 z2 t1"}, ""},
 	};
 	struct name_hash host = hash_of(&sync_host), apex = hash_of(&sync_zone);
 	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
 	const struct row *row;
 
+	(void)state;
 	for (row = rows; row < rows + NELEM(rows); row++) {
 		struct summary_sums sums[TARGETS] = {0}, kept = {0};
-		bool is_complete = row->other != NULL;
 
-		add_name(&sums[source], &sync_host, row->source);
-		add_name(&sums[1 - source], &sync_host,
-		    is_complete ? row->other : row->source);
-		summary_renew(&summary, sums,
-		    is_complete ? targets_below(TARGETS) : targets_only(source),
-		    source, is_complete);
+		add_name(&sums[0], &sync_host, row->copies[0]);
+		add_name(&sums[1], &sync_host, row->copies[1]);
+		summary_renew(&summary, sums, targets_below(TARGETS));
 		add_name(&kept, &sync_host, row->kept != NULL ? row->kept : "");
 		check_row_int(row->name,
-		    summary_matches(&summary, &kept, &host, 0),
-		    row->kept != NULL);
+		    summary_matches(&summary, &kept, &host), row->kept != NULL);
 		check_row_int(row->name, summary.groups[0] == SUMMARY_UNKNOWN,
 		    row->kept == NULL);
-		check_row(row->name,
-		    summary_matches(&summary, &kept, &apex, 0));
-		check_row(row->name,
-		    !summary_matches(&summary, &kept, &apex, 2));
+		check_row(row->name, summary_matches(&summary, &kept, &apex));
+		summary_correct(&kept, &apex, 2);
+		check_row(row->name, !summary_matches(&summary, &kept, &apex));
 	}
-}
-
-static void
-test_summary_follows_the_source(void **state)
-{
-	(void)state;
-	check_passes(0);
-	check_passes(1);
 }
 
 static size_t
@@ -167,7 +151,7 @@ test_stored_format(void **state)
 		check_row_int(row->owner, summary_digest_record(&rr),
 		    row->digest);
 		add_name(&sums, &owner, row->record);
-		summary_renew(&summary, &sums, 1, 0, true);
+		summary_renew(&summary, &sums, targets_only(0));
 		for (i = 0; i < SUMMARY_GROUPS; i++)
 			check_row_int(row->owner, summary.groups[i],
 			    i == row->group ? row->digest | 1 : 1);
@@ -203,7 +187,7 @@ int
 main(void)
 {
 	const struct CMUnitTest tests[] = {
-	    cmocka_unit_test(test_summary_follows_the_source),
+	    cmocka_unit_test(test_digest_stays_until_all_copies_agree),
 	    cmocka_unit_test(test_leases_and_the_order_of_names_do_not_count),
 	    cmocka_unit_test(test_stored_format),
 	    cmocka_unit_test(test_group_is_the_first_digit_of_the_hash),
