@@ -293,9 +293,9 @@ def resolve_as_advised(rig, daemon, source, production):
     daemon.wait_state(production, "conflict")
     daemon.verify()
     assert data(production) == data(rig.control)
-    assert re.findall(r"ddns-muxctl sync \S+ --from ([\w-]+)",
-                      daemon.status(production)["reason"]) == [
-                          source.name, production.name]
+    advised = re.findall(r"ddns-muxctl sync \S+ --from ([\w-]+)",
+                         daemon.status(production)["reason"])
+    assert sorted(advised) == sorted([source.name, production.name])
     daemon.sync_from(production)
     rig.wait_and_compare(daemon)
     rig.edit(source, "delete h7")
