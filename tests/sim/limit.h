@@ -34,7 +34,7 @@
 	X(UNNOTICED, "L11 unnoticed") \
 	/* Over UDP, a slow target that loses datagrams stays unverified. */ \
 	X(SLOW_UDP, "L12 slow-udp") \
-	/* A deletion on the source is mistaken for a stray record. */ \
+	/* An edit of the source is pinned for lack of evidence. */ \
 	X(NEEDLESS_PIN, "L13 needless-pin")
 
 /* Whether a promise is kept. Between the two extremes are the limits. */

@@ -10,7 +10,11 @@ static struct events {
 	uint64_t written_us; /* by a mux */
 	uint64_t edited_us[SERVERS];
 	uint64_t equal_us[DAEMONS]; /* the start of a pass that found it so */
-	uint64_t equal_floor[DAEMONS]; /* PURGED after that pass */
+	/* The same for all names of its group in a summary. */
+	uint64_t group_equal_us[DAEMONS];
+	/* When a mux last changed the records that a summary has of it. */
+	uint64_t summary_written_us[SERVERS];
+	bool was_known; /* see is_known(), before its last edit */
 	bool was_stray; /* it was ever edited elsewhere than on the source */
 	/* The one target whose records must stay, or NULL. */
 	const struct server *protected;
@@ -63,6 +67,28 @@ find_complete_pass(const struct daemon *d, unsigned zone)
 	return pass_us;
 }
 
+/* Returns true if two names have one digest in a summary. */
+static bool
+share_group(unsigned zone, unsigned one, unsigned other)
+{
+	return zone_name(zone, STAMPS + one)->data[1] ==
+	       zone_name(zone, STAMPS + other)->data[1];
+}
+
+/* Returns true if a mux's pass has found all names of a group equal. */
+static bool
+is_group_equal(unsigned daemon, unsigned zone, unsigned name, uint64_t pass_us)
+{
+	unsigned other;
+
+	for (other = 0; other < NAMES; other++) {
+		if (share_group(zone, name, other) &&
+		    events[zone][other].equal_us[daemon] != pass_us)
+			return false;
+	}
+	return true;
+}
+
 static void
 note_pass(const struct daemon *d, unsigned zone)
 {
@@ -73,11 +99,16 @@ note_pass(const struct daemon *d, unsigned zone)
 		struct events *at = &events[zone][name];
 
 		if (pass_us > at->changed_us &&
-		    pass_us > at->equal_us[d->index] && is_equal(zone, name)) {
+		    pass_us > at->equal_us[d->index] && is_equal(zone, name))
 			at->equal_us[d->index] = pass_us;
-			at->equal_floor[d->index] =
-			    servers[0].zones[zone].purged;
-		}
+	}
+	for (name = 0; name < NAMES; name++) {
+		uint64_t *since_us =
+		    &events[zone][name].group_equal_us[d->index];
+
+		if (pass_us > *since_us &&
+		    is_group_equal(d->index, zone, name, pass_us))
+			*since_us = pass_us;
 	}
 }
 
@@ -108,44 +139,25 @@ find_leased(unsigned zone, unsigned name)
 	return leased;
 }
 
-/* Returns true if two names have one digest in a summary. */
+/* Returns true if each mux has found a name equal since it last changed. */
 static bool
-share_group(unsigned zone, unsigned one, unsigned other)
+is_known(const struct events *at)
 {
-	return zone_name(zone, STAMPS + one)->data[1] ==
-	       zone_name(zone, STAMPS + other)->data[1];
-}
+	unsigned i;
 
-/* Returns true if each mux has found the names of a group equal since they last
- * changed. */
-static bool
-is_known(unsigned zone, unsigned name)
-{
-	unsigned other, i;
-
-	for (other = 0; other < NAMES; other++) {
-		const struct events *at = &events[zone][other];
-
-		for (i = 0; i < world.ndaemons; i++) {
-			if (share_group(zone, name, other) &&
-			    at->equal_us[i] <= at->changed_us)
-				return false;
-		}
+	for (i = 0; i < world.ndaemons; i++) {
+		if (at->equal_us[i] <= at->changed_us)
+			return false;
 	}
 	return true;
 }
 
-/* Any further change ends the promise for a name, and for its group (L6). */
+/* A write or damage ends the promise for a name (L6). */
 static void
 note_change(unsigned zone, unsigned name)
 {
-	unsigned other;
-
 	events[zone][name].changed_us = clock_now.now_us;
-	for (other = 0; other < NAMES; other++) {
-		if (share_group(zone, name, other))
-			events[zone][other].protected = NULL;
-	}
+	events[zone][name].protected = NULL;
 }
 
 void
@@ -153,16 +165,23 @@ stray_note_edit(const struct history *h, const struct server *s,
     const struct server *source)
 {
 	struct events *at = &events[h->zone][h->name];
-	/* An edit can have several RRsets. */
-	bool is_protected = at->protected == s || is_known(h->zone, h->name);
-	bool is_leased = !targets_is_empty(find_leased(h->zone, h->name));
+	bool is_stray =
+	    source != NULL && s != source && history_data(h, s).values != 0;
+	/* With a third target, an edit of the source can get a version while
+	 * the stray record cannot be read. */
+	bool may_overtake = s != at->protected && world.nservers > 2;
 
-	note_change(h->zone, h->name);
-	at->edited_us[s->index] = clock_now.now_us;
-	at->was_stray |= s != source;
-	if (is_protected && source != NULL && s != source && !is_leased &&
-	    !world_has(FAULT_SOURCE))
+	/* An edit can have several RRsets. */
+	if (at->changed_us != clock_now.now_us)
+		at->was_known = is_known(at);
+	if (may_overtake)
+		at->protected = NULL;
+	if (is_stray && at->was_known && !world_has(FAULT_SOURCE))
 		at->protected = s;
+	if (!targets_is_empty(find_leased(h->zone, h->name)))
+		at->protected = NULL;
+	at->changed_us = at->edited_us[s->index] = clock_now.now_us;
+	at->was_stray |= s != source;
 }
 
 void
@@ -214,6 +233,19 @@ is_update_or_purge(const struct zone_node *old, const struct zone_node *new)
 	       (newest > zone_newest(old) && newest % 2 == 0);
 }
 
+/* Returns true if a summary has the same records of both nodes. */
+static bool
+have_same_summary(const struct zone_node *a, const struct zone_node *b)
+{
+	static const struct zone_node none;
+
+	if (a->rrsets[RRSET_DHCID].values != 0)
+		a = &none;
+	if (b->rrsets[RRSET_DHCID].values != 0)
+		b = &none;
+	return memcmp(a->rrsets, b->rrsets, sizeof(a->rrsets)) == 0;
+}
+
 void
 stray_check_write(const struct server *s, unsigned zone, unsigned name,
     const struct zone_node *new)
@@ -224,6 +256,8 @@ stray_check_write(const struct server *s, unsigned zone, unsigned name,
 
 	note_change(zone, name);
 	at->written_us = clock_now.now_us;
+	if (!have_same_summary(&s->zones[zone].nodes[name], new))
+		at->summary_written_us[s->index] = clock_now.now_us;
 	/* An edit version, or its repair, excuses nothing. */
 	if (is_excuse || protected == NULL)
 		return;
@@ -245,6 +279,68 @@ is_edited_since(const struct events *at, uint64_t since_us)
 	return false;
 }
 
+/* Returns true if a mux may have no digest that shows a target's copy of a name
+ * to be unchanged: it has lost its baseline, and the summary does not match. */
+static bool
+lacks_digest(const struct daemon *d, const struct server *s, unsigned zone,
+    unsigned name)
+{
+	uint64_t since_us = events[zone][name].group_equal_us[d->index];
+	unsigned other;
+
+	if (d->changed_us <= events[zone][name].equal_us[d->index])
+		return false;
+	for (other = 0; other < NAMES; other++) {
+		const struct events *at = &events[zone][other];
+
+		if (share_group(zone, name, other) &&
+		    (at->summary_written_us[s->index] > since_us ||
+			at->edited_us[s->index] > since_us))
+			return true;
+	}
+	return since_us == 0 || d->forgot_us > since_us ||
+	       damages[zone].any_us > since_us;
+}
+
+/* Returns true if a mux may have lost a connection to its source. */
+static bool
+was_source_interrupted(const struct daemon *d, unsigned zone, uint64_t since_us)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		if (daemon_names(d, s->index, zone) &&
+		    !fault_is_steady(d->index, s->index, since_us))
+			return true;
+	}
+	return d->changed_us > since_us;
+}
+
+/* Returns true if a mux lacks the evidence that a target's records of a name
+ * may be removed, or that those of the source may be copied (L13). */
+static bool
+lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
+    unsigned name)
+{
+	const struct events *at = &events[zone][name];
+	uint64_t equal_us = at->equal_us[d->index];
+	bool is_damaged = damages[zone].any_us > equal_us;
+	bool is_edited = is_edited_since(at, equal_us);
+
+	if (!daemon_names(d, s->index, zone))
+		return is_edited &&
+		       (lacks_digest(d, s, zone, name) ||
+			   (at->written_us > equal_us &&
+			       (is_damaged ||
+				   was_source_interrupted(d, zone, equal_us))));
+	/* The source has missed a lease. */
+	if (!targets_is_empty(find_leased(zone, name)))
+		return lacks_digest(d, s, zone, name);
+	/* It is losing its right. */
+	return is_edited && (is_damaged || d->forgot_us > equal_us ||
+				d->moved_us > equal_us);
+}
+
 enum verdict
 stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
     unsigned name)
@@ -253,9 +349,6 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	uint64_t equal_us = at->equal_us[daemon];
 	bool is_source = daemon_names(&daemons[daemon], s->index, zone);
 	bool is_damaged = damages[zone].any_us > equal_us;
-	bool may_lack_baseline =
-	    daemons[daemon].changed_us > equal_us ||
-	    s->zones[zone].purged != at->equal_floor[daemon];
 	target_set leased = find_leased(zone, name);
 
 	/* A pinned copy would not follow its lease. */
@@ -272,8 +365,7 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	/* A restore can bring back what an edit on that target had deleted. */
 	if (is_damaged && at->was_stray)
 		return VERDICT_KEPT;
-	if (!is_source && at->written_us > equal_us &&
-	    (is_damaged || may_lack_baseline) && is_edited_since(at, equal_us))
+	if (lacks_evidence(&daemons[daemon], s, zone, name))
 		return LIMIT_NEEDLESS_PIN;
 	return is_damaged ? LIMIT_NO_VERSION : VERDICT_BROKEN;
 }

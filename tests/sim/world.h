@@ -26,6 +26,7 @@ struct world {
 	bool is_ordinary; /* see fault.h */
 	bool has_majority; /* see CLASS_MAJORITY */
 	bool takes_turns; /* one mux at a time updates a name */
+	bool loses_summaries; /* together with the power */
 	uint64_t faults; /* a bit for each enum fault */
 	enum zone_flavour flavour;
 	unsigned ndaemons, nservers, nzones;
