@@ -1,11 +1,9 @@
 # SPDX-License-Identifier: ISC
 """Edits that a pass must keep as a conflict, and those that need no operator
 (doc/design/SYNC.md 2, rule 6). The settings are those of the quick start."""
-import functools
 import json
 import re
 import resource
-import shlex
 
 import pytest
 
@@ -13,36 +11,13 @@ from harness.real import FORWARD
 from harness.real.bookkeeping import stamp_owner
 from harness.real.kea import claim
 from harness.real.kinds import KINDS
-from harness.real.sync_cases import host_names, load_zone
+from harness.real.sync_cases import (assert_conflict, host_names,
+                                     keep_records_of, load_zone)
 from harness.real.zones import data, zone_at_start
 from harness.wait import eventually
 
 STRAY = "add stray 60 A 192.0.2.1"
 MAIL = f"mail.{FORWARD} 3600 A 192.0.2.25"
-
-
-@pytest.fixture
-def start_site(rig, tmp_path):
-    """Like rig.quick_start(), but with a state_dir."""
-    return functools.partial(rig.quick_start, state_dir=str(tmp_path))
-
-
-def assert_conflict(daemon, server, count=1):
-    """The server keeps its records, and "wait" says that it needs a choice."""
-    assert "conflict" in daemon.ctl("wait", "--timeout", "55", status=1)
-    assert daemon.status(server)["conflicts"] == count
-    assert not daemon.removed(server)
-    assert "degraded" in daemon.ctl("status", status=1)
-
-
-def keep_records_of(rig, daemon, server):
-    """Runs the command that the status prints for that."""
-    command = re.search(
-        f'records of {server.name}, run "ddns-muxctl ([^"]*)"',
-        daemon.status(server)["reason"])[1]
-    assert "--name" in command
-    daemon.ctl(*shlex.split(command), "--yes")
-    rig.wait_and_compare(daemon)
 
 
 @pytest.mark.parametrize("is_wanted", [False, True], ids=["undo", "keep"])
@@ -53,9 +28,9 @@ def keep_records_of(rig, daemon, server):
     ("knot", ["delete mail A", "add mail 60 A 192.0.2.25"]),
     ("bind", ["delete mail", "add mail 60 CNAME www"])],
     ids=["new", "changed", "second", "ttl", "alias"])
-def test_edit_of_another_target_is_a_conflict(rig, start_site, kind, edit,
+def test_edit_of_another_target_is_a_conflict(rig, start_init, kind, edit,
                                               is_wanted):
-    daemon, source, other = start_site("pdns", kind)
+    daemon, source, other = start_init("pdns", kind)
     other.edit(*edit)
     with rig.unchanged():
         assert_conflict(daemon, other)
@@ -64,8 +39,8 @@ def test_edit_of_another_target_is_a_conflict(rig, start_site, kind, edit,
     keep_records_of(rig, daemon, other if is_wanted else source)
 
 
-def test_conflict_ends_when_the_source_gets_the_record(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_conflict_ends_when_the_source_gets_the_record(rig, start_init):
+    daemon, source, other = start_init("pdns", "pdns")
     other.edit(STRAY)
     assert_conflict(daemon, other)
     rig.edit(source, STRAY)
@@ -73,8 +48,8 @@ def test_conflict_ends_when_the_source_gets_the_record(rig, start_site):
     assert not daemon.removed(other)
 
 
-def test_edits_of_one_name_on_both_sides_are_kept(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_edits_of_one_name_on_both_sides_are_kept(rig, start_init):
+    daemon, source, other = start_init("pdns", "pdns")
     with daemon.without_transfers(source, other):
         source.edit("add stray 60 A 192.0.2.2")
         rig.edit(other, STRAY)
@@ -83,8 +58,8 @@ def test_edits_of_one_name_on_both_sides_are_kept(rig, start_site):
     keep_records_of(rig, daemon, other)
 
 
-def test_name_from_an_outage_of_a_third_server_is_protected(rig, start_site):
-    daemon, source, other, third = start_site("pdns", "pdns", "knot")
+def test_name_from_an_outage_of_a_third_server_is_protected(rig, start_init):
+    daemon, source, other, third = start_init("pdns", "pdns", "knot")
     with daemon.without(third):
         source.edit("add stray 60 A 192.0.2.2")
         daemon.verify()
@@ -97,8 +72,8 @@ def test_name_from_an_outage_of_a_third_server_is_protected(rig, start_site):
     keep_records_of(rig, daemon, other)
 
 
-def test_many_stray_records_stop_no_edit_of_the_source(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_many_stray_records_stop_no_edit_of_the_source(rig, start_init):
+    daemon, source, other = start_init("pdns", "pdns")
     names = host_names(range(30))
     rig.edit(other, *(f"add {name} 60 A 192.0.2.1" for name in names))
     assert_conflict(daemon, other, len(names))
@@ -108,8 +83,8 @@ def test_many_stray_records_stop_no_edit_of_the_source(rig, start_site):
 
 
 @pytest.mark.parametrize("how", ["restored", "moved"])
-def test_source_gets_the_right_beside_a_stray_record(rig, start_site, how):
-    daemon, source, other, third = start_site("pdns", "pdns", "knot")
+def test_source_gets_the_right_beside_a_stray_record(rig, start_init, how):
+    daemon, source, other, third = start_init("pdns", "pdns", "knot")
     rig.edit(other, STRAY)
     assert_conflict(daemon, other)
     if how == "restored":
@@ -126,11 +101,11 @@ def test_source_gets_the_right_beside_a_stray_record(rig, start_site, how):
     keep_records_of(rig, daemon, other)
 
 
-def test_edit_at_the_name_of_a_lease_is_undone_and_reported(start_site):
+def test_edit_at_the_name_of_a_lease_is_undone_and_reported(start_init):
     def problems():
         report = json.loads(daemon.ctl("--json", "status", status=None))
         return [(row["name"], row["cause"]) for row in report["problems"]]
-    daemon, _, other = start_site("pdns", "pdns")
+    daemon, _, other = start_init("pdns", "pdns")
     daemon.update(*claim("pc", "one"))
     daemon.wait()
     other.edit("add pc 60 TXT room")
@@ -143,8 +118,8 @@ def test_edit_at_the_name_of_a_lease_is_undone_and_reported(start_site):
 
 
 @pytest.mark.parametrize("kind", KINDS)
-def test_edit_is_kept_when_the_box_of_the_source_returns(rig, start_site, kind):
-    daemon, source, other = start_site("pdns", kind)
+def test_edit_is_kept_when_the_box_of_the_source_returns(rig, start_init, kind):
+    daemon, source, other = start_init("pdns", kind)
     daemon.kill()
     with source.stopped():
         rig.edit(other, STRAY)
@@ -159,8 +134,8 @@ NEIGHBOURS = [name for name in host_names(range(200))
 
 
 @pytest.mark.parametrize("name", ["printer", NEIGHBOURS[0]])
-def test_edits_on_both_sides_are_told_apart_after_a_kill(rig, start_site, name):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_edits_on_both_sides_are_told_apart_after_a_kill(rig, start_init, name):
+    daemon, source, other = start_init("pdns", "pdns")
     daemon.kill()
     other.edit(STRAY)
     rig.edit(source, "delete mail A", f"add {name} 60 A 192.0.2.9")
@@ -171,9 +146,9 @@ def test_edits_on_both_sides_are_told_apart_after_a_kill(rig, start_site, name):
     assert daemon.removed(other) == {MAIL}
 
 
-def test_many_stray_records_protect_those_that_get_no_pin(rig, start_site):
+def test_many_stray_records_protect_those_that_get_no_pin(rig, start_init):
     """Leases get no pin, but with the other names they are a mass deletion."""
-    daemon, _, other = start_site("pdns", "pdns")
+    daemon, _, other = start_init("pdns", "pdns")
     daemon.kill()
     for name in host_names(range(8)):
         other.edit(*claim(f"pc-{name}", name), f"add {name} 60 A 192.0.2.1")
@@ -181,21 +156,22 @@ def test_many_stray_records_protect_those_that_get_no_pin(rig, start_site):
         assert_conflict(rig.restart(daemon), other, 16)
 
 
-def test_open_conflict_does_not_keep_the_cache_outdated(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
-    edited, late = NEIGHBOURS[:2]
-    other.edit(STRAY)
-    source.edit(f"add {edited} 60 A 192.0.2.9")
+def test_open_conflict_does_not_keep_the_cache_outdated(rig, start_init):
+    daemon, source, other = start_init("pdns", "pdns")
+    rig.edit(other, STRAY)
+    rig.edit(source, f"add {NEIGHBOURS[0]} 60 A 192.0.2.9")
     daemon.verify()
     eventually(lambda: data(source) - data(other), set())
     daemon.verify()
     daemon.stop()
-    other.edit(f"add {late} 60 A 192.0.2.1")
-    assert_conflict(rig.restart(daemon), other, 2)
+    rig.edit(source, f"delete {NEIGHBOURS[0]}")
+    daemon = rig.restart(daemon)
+    eventually(lambda: data(other), data(rig.control))
+    keep_records_of(rig, daemon, other)
 
 
-def test_deletions_during_a_stop_need_no_operator(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_deletions_during_a_stop_need_no_operator(rig, start_init):
+    daemon, source, other = start_init("pdns", "pdns")
     daemon.update(*claim("pc", "one"))
     daemon.wait()
     daemon.kill()
@@ -204,25 +180,27 @@ def test_deletions_during_a_stop_need_no_operator(rig, start_site):
     rig.wait_and_compare(rig.restart(daemon))
 
 
-@pytest.mark.parametrize("is_restarted", [False, True])
-def test_edit_is_kept_when_sync_is_turned_on_again(rig, start_site,
-                                                   is_restarted):
+@pytest.mark.parametrize("how", ["reload", "restart", "purge"])
+def test_edit_is_kept_when_sync_is_turned_on_again(rig, start_init, tmp_path,
+                                                   how):
     """Nobody has run "unmark". Clients and both servers change the zone."""
-    daemon, source, other = start_site("pdns", "pdns")
+    daemon, source, other = start_init("pdns", "pdns")
     settings = {name: daemon.settings.pop(name)
                 for name in ("sync_zones", "sync_edits_from")}
     daemon.reload()
     daemon.update(*claim("pc", "one"))
     for server in rig.all_servers:
         server.edit(f"add {NEIGHBOURS[0]} 60 A 192.0.2.9")
-    rig.edit(other, STRAY)
-    if is_restarted:
-        daemon.stop()
-        daemon = rig.restart(daemon, **settings)
-    else:
+    rig.edit(other, STRAY, *claim("laptop", "two"))
+    if how == "reload":
         daemon.reload(**settings)
-    assert_conflict(daemon, other)
-    keep_records_of(rig, daemon, other)
+    else:
+        daemon.stop()
+        if how == "purge":
+            (tmp_path / "summaries").unlink()
+        daemon = rig.restart(daemon, **settings)
+    assert_conflict(daemon, other, 2)
+    keep_records_of(rig, daemon, other, is_whole_zone=True)
 
 
 # The cache
@@ -239,20 +217,21 @@ def summary_of_zone(path):
     lambda text: text.replace(" ", " x"),
     lambda text: text.replace(FORWARD, "x" * 9999)],
     ids=["empty", "cut", "no-end", "version", "name", "digest", "long"])
-def test_damaged_cache_is_replaced(rig, start_site, tmp_path, damage):
-    daemon, source, _ = start_site("pdns", "pdns")
+def test_damaged_cache_is_replaced(rig, start_init, tmp_path, damage):
+    daemon, source, _ = start_init("pdns", "pdns")
     daemon.kill()
     path = tmp_path / "summaries"
     path.write_text(damage(path.read_text()))
-    rig.edit(source, "delete mail A")
     daemon = rig.restart(daemon)
+    daemon.wait()
+    rig.edit(source, "delete mail A")
     rig.wait_and_compare(daemon)
     assert daemon.log.find("summaries: not a valid cache")
     assert summary_of_zone(path)
 
 
-def test_full_disk_keeps_the_previous_cache(rig, start_site, tmp_path):
-    daemon, source, other = start_site("pdns", "pdns")
+def test_full_disk_keeps_the_previous_cache(rig, start_init, tmp_path):
+    daemon, source, other = start_init("pdns", "pdns")
     path = tmp_path / "summaries"
     before = path.read_text()
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
@@ -280,23 +259,26 @@ end
 
 
 def test_stored_cache_opens(rig, tmp_path):
-    daemon, _, other = rig.quick_start("pdns", "pdns", records=MAIL + "\n")
+    """Without the digests, the deletion would be a conflict."""
+    daemon, source, _ = rig.quick_start("pdns", "pdns", records=MAIL + "\n")
     daemon.stop()
     (tmp_path / "summaries").write_text(STORED)
-    other.edit("add mail 3600 A 192.0.2.1")
-    assert_conflict(rig.restart(daemon, state_dir=str(tmp_path)), other)
+    rig.edit(source, "delete mail A")
+    rig.wait_and_compare(rig.restart(daemon, state_dir=str(tmp_path)))
 
 
 # Zone files
 
 
-def test_record_that_is_added_to_an_old_listing_is_kept(rig, start_site):
-    daemon, source, other = start_site("pdns", "pdns")
+@pytest.mark.parametrize("name", ["printer", "mail"], ids=["added", "changed"])
+def test_edit_of_an_old_listing_is_kept(rig, start_init, name):
+    daemon, source, other = start_init("pdns", "pdns")
     listing = source.axfr() - zone_at_start(FORWARD)
     other.wipe()  # its fill raises the floor, as a week's checkpoints would
     daemon.update(*claim("pc", "one"))
     rig.wait_and_compare(daemon)
-    load_zone(source, "\n".join([*listing, "printer 60 A 192.0.2.9\n"]))
-    rig.control.edit("add printer 60 A 192.0.2.9")
+    kept = [line for line in listing if not line.startswith(f"{name}.")]
+    load_zone(source, "\n".join([*kept, f"{name} 60 A 192.0.2.9\n"]))
+    rig.control.edit(f"delete {name}", f"add {name} 60 A 192.0.2.9")
     assert_conflict(daemon, source)
     keep_records_of(rig, daemon, source)

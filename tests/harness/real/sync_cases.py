@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: ISC
 """Zone contents and steps that the tests of several rules of sync share."""
 import json
+import re
+import shlex
 
 from harness.real import FORWARD
 from harness.real.bookkeeping import DAY_S, HOUR_S, stamps
@@ -81,6 +83,24 @@ def delete_leases(daemon, source, count):
     source.edit(*(f"delete {name}" for name in host_names(range(count))))
     daemon.ctl("verify")
     daemon.wait_state(source, "conflict")
+
+
+def assert_conflict(daemon, server, count=1):
+    """The server keeps its records, and "wait" says that it needs a choice."""
+    assert "conflict" in daemon.ctl("wait", "--timeout", "55", status=1)
+    assert daemon.status(server)["conflicts"] == count
+    assert not daemon.removed(server)
+    assert "degraded" in daemon.ctl("status", status=1)
+
+
+def keep_records_of(rig, daemon, server, is_whole_zone=False):
+    """Runs the command that the status prints for that."""
+    command = re.search(
+        f'records of {server.name}, run "ddns-muxctl ([^"]*)"',
+        daemon.status(server)["reason"])[1]
+    assert ("--name" not in command) == is_whole_zone
+    daemon.ctl(*shlex.split(command), "--yes")
+    rig.wait_and_compare(daemon)
 
 
 def status_text(daemon):
