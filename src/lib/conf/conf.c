@@ -168,6 +168,20 @@ conf_is_updatable(const struct conf *conf, const struct name *zone)
 }
 
 bool
+conf_has_zone(const struct conf *conf, const struct name *zone)
+{
+	const struct zone_set *set;
+	size_t i, nlisted = 0;
+
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
+		if (zone_set_contains(set, zone))
+			return true;
+		nlisted += set->count;
+	}
+	return nlisted == 0 || conf_is_updatable(conf, zone);
+}
+
+bool
 conf_is_synced(const struct conf *conf, const struct name *zone)
 {
 	const struct name *found = zone_set_find(&conf->sync_zones, zone);

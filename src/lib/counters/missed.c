@@ -129,7 +129,8 @@ missed_prune(struct missed_list *list, const struct conf *conf)
 
 		if (target == NULL || conf_is_synced(conf, zone) ||
 		    !(name_is_root(zone) ||
-			conf_serves_zone(conf, target, zone)))
+			(conf_has_zone(conf, zone) &&
+			    conf_serves_zone(conf, target, zone))))
 			entry->updates.count = 0;
 	}
 	compact(list);

@@ -80,7 +80,7 @@ print_list(FILE *out, const void *arg)
 }
 
 void
-missed_file_store(struct missed_file *file, struct missed_list *list,
+missed_file_store(struct missed_file *file, const struct missed_list *list,
     const struct conf *conf, bool is_stopping)
 {
 	bool is_due = is_stopping || mono_us() >= file->file.due_us;
@@ -89,8 +89,6 @@ missed_file_store(struct missed_file *file, struct missed_list *list,
 
 	if (list->nchanges == file->nchanges && !(is_due && is_stale))
 		return;
-	/* The workers of an earlier configuration may have added an entry. */
-	missed_prune(list, conf);
 	(void)state_file_write(&file->file, conf, FILE_NAME, print_list, list);
 	file->file.due_us = mono_us() + WRITE_INTERVAL_US;
 	file->nadditions = list->nadditions;

@@ -25,7 +25,7 @@ void missed_file_load(struct missed_file *file, struct missed_list *list,
  * written at once, but a higher count only after some seconds, or if
  * is_stopping. Logs a failure, and tries again later.
  */
-void missed_file_store(struct missed_file *file, struct missed_list *list,
+void missed_file_store(struct missed_file *file, const struct missed_list *list,
     const struct conf *conf, bool is_stopping);
 
 #endif

@@ -5,11 +5,13 @@ import pytest
 
 from harness.mux import SHORT_MS
 from harness.mux.missed import missed, wait_missed
+from harness.real.messages import send_update
 from harness.scripted.sync import SYNCED, apply, fqdn, zone_server
-from harness.wire import ZONE, address
+from harness.wire import GOLDEN_KEY, ZONE, Key, address
 from harness.wire.kea_updates import REVERSE
 
 PC = f"{fqdn('pc')}. 60 A 192.0.2.1"  # the record that miss() adds
+RECORD_KEY = Key("ddns-muxctl.", b"R" * 32)
 # Later versions must still be able to read this format.
 MISSED1 = """\
 missed1
@@ -28,13 +30,18 @@ def fixture_file(tmp_path):
 def fixture_plain(start, tmp_path):
     """Like start, with a state_dir. A comparison that finds a difference waits
     for timeout_ms, so that is lowered."""
-    def enter(servers):
+    def enter(servers, keys=(GOLDEN_KEY,)):
         daemon = start([server.config(timeout_ms=SHORT_MS)
-                        for server in servers],
+                        for server in servers], keys,
                        control_socket=True, state_dir=str(tmp_path))
         daemon.ctl("wait")
         return daemon
     return enter
+
+
+def keys_of_init(*zones):
+    """As after "init --no-sync", only the client's key lists the zones."""
+    return [GOLDEN_KEY.config(zones=list(zones)), RECORD_KEY]
 
 
 def miss(daemon, zones=(ZONE,)):
@@ -107,6 +114,38 @@ def test_miss_ends_when_the_target_no_longer_gets_the_zone(plain, pair, zones):
     daemon.ctl("status")
     daemon.kill()
     assert missed(plain(pair)) == [0, 0]
+
+
+@pytest.mark.parametrize("event", ["reload", "restart"])
+def test_miss_ends_when_its_zone_leaves_the_file(plain, pair, file, event):
+    daemon = plain(pair, keys_of_init(ZONE, REVERSE))
+    miss(daemon, [ZONE, REVERSE])
+    if event == "reload":
+        daemon.rewrite(pair, keys_of_init(ZONE), **daemon.settings)
+        daemon.ctl("reload")
+    else:
+        daemon.stop()
+        daemon = plain(pair, keys_of_init(ZONE))
+    assert missed(daemon) == [0, 1]
+    assert file.read_text() == f"missed1\nmem-2 {ZONE}. 1\n"
+    daemon.ctl("sync", ZONE, "--from", "mem-1", "--yes")
+    daemon.ctl("status")
+
+
+def test_miss_outlasts_a_change_to_the_parent_domain(plain, pair):
+    daemon = plain(pair, keys_of_init(ZONE, REVERSE))
+    miss(daemon, [REVERSE])
+    daemon.rewrite(pair, keys_of_init(ZONE, "in-addr.arpa"), **daemon.settings)
+    daemon.ctl("reload")
+    assert missed(daemon) == [0, 1]
+
+
+def test_miss_in_a_zone_that_was_never_listed_is_shown(plain, pair):
+    daemon = plain(pair, keys_of_init(REVERSE))
+    daemon.ctl("disable", "mem-2")
+    assert send_update(daemon.tcp[1], RECORD_KEY, [f"add {PC}"],
+                       ZONE) == "NOERROR"
+    wait_missed(daemon, [0, 1])
 
 
 def test_miss_ends_when_its_zone_is_synced(plain, pair):

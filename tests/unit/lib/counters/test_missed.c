@@ -117,7 +117,7 @@ static void
 test_configuration_ends_entries(void **state)
 {
 	struct name zones[] = {name_of("a"), name_of("b")};
-	struct build *b = build_new(2, 0);
+	struct build *b = build_new(2, 1);
 
 	(void)state;
 	b->conf.targets[0].zones = (struct zone_set){zones, 2};
@@ -133,6 +133,37 @@ test_configuration_ends_entries(void **state)
 	b->conf.sync_zones = (struct zone_set){zones + 1, 1};
 	missed_prune(&list, &b->conf);
 	assert_entries("t0 a. 1;t1 sub.b. 1;t1 . 1;");
+	build_free(b);
+}
+
+/* The first key is that of "ddns-muxctl record", which covers all zones. */
+static void
+test_zone_that_has_left_the_configuration_is_forgotten(void **state)
+{
+	struct name zones[] = {name_of("a"), name_of("b")};
+	struct build *b = build_new(2, 2);
+
+	(void)state;
+	b->clients[0].tsig.name = name_of(CONF_RECORD_KEY);
+	add("t0", "a", 1, 10);
+	add("t0", "sub.a", 1, 10);
+	add("t0", "B", 1, 10);
+	add("t0", "c", 1, 10);
+	add("t0", ".", 1, 10);
+	/* No zone is listed, and there is no other key. */
+	b->conf.nclients = 1;
+	missed_prune(&list, &b->conf);
+	/* Another target lists b, and the second key may update all zones. */
+	b->conf.nclients = 2;
+	b->conf.targets[1].zones = (struct zone_set){zones + 1, 1};
+	missed_prune(&list, &b->conf);
+	assert_entries("t0 a. 1;t0 sub.a. 1;t0 b. 1;t0 c. 1;t0 . 1;");
+	b->clients[1].zones = (struct zone_set){zones, 1};
+	missed_prune(&list, &b->conf);
+	assert_entries("t0 a. 1;t0 sub.a. 1;t0 b. 1;t0 . 1;");
+	b->conf.targets[1].zones.count = 0;
+	missed_prune(&list, &b->conf);
+	assert_entries("t0 a. 1;t0 sub.a. 1;t0 . 1;");
 	build_free(b);
 }
 
@@ -181,6 +212,7 @@ main(void)
 	    TEST(test_sum_names_the_last_zone),
 	    TEST(test_comparison_settles_only_earlier_updates),
 	    TEST(test_configuration_ends_entries),
+	    TEST(test_zone_that_has_left_the_configuration_is_forgotten),
 	    TEST(test_first_entries_are_removed),
 	    TEST(test_full_list_still_counts_for_each_target),
 	};
