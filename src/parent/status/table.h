@@ -26,13 +26,15 @@ extern const struct table_row table_heading;
 /*
  * Calls print() with a row for each target, followed by rows for its zones. If
  * there are more than eight synced zones, a target's zones that need no
- * attention are combined in one row per state, unless is_full.
+ * operator are combined in one row per state, unless is_full. Those of a target
+ * that is down or disabled all count as unverified.
  */
 void table_print_rows(FILE *out, const struct supervisor *supervisor,
     bool is_full, void (*print)(FILE *out, const struct table_row *row));
-/* Calls print() for each target and zone whose state has a known cause. */
+/* Calls print() for each target and zone whose state has a known cause. If
+ * do_updates_work, the cause of an outage is followed by what it means. */
 void table_print_reasons(FILE *out, const struct supervisor *supervisor,
-    void (*print)(FILE *out, const char *text));
+    bool do_updates_work, void (*print)(FILE *out, const char *text));
 /*
  * Calls print() with a sentence on each edit source, which says whether its
  * edits are being copied (doc/design/SYNC.md 2, rule 7). A last sentence counts

@@ -12,7 +12,7 @@ from harness.guides.guide import explained
 from harness.real import FORWARD
 from harness.real.bookkeeping import stamps
 from harness.real.kea import claim, renew
-from harness.real.keys import random_key
+from harness.real.keys import CLIENT_KEY, random_key
 from harness.real.kinds import KINDS
 from harness.real.knot import with_dnsproxy
 from harness.real.rig import QUICK_START, Daemon
@@ -20,7 +20,7 @@ from harness.real.server import reconfigure
 from harness.real.status import (STATUS_ZONES, TARGET_TIMEOUT_S, check_status,
                                  report, wait_down)
 from harness.real.zones import data, serial
-from harness.wait import eventually
+from harness.wait import eventually, wait_for
 
 
 def logged_at(match):
@@ -55,6 +55,41 @@ def test_first_line_names_the_server_that_is_down(rig):
         daemon.wait_log("target pdns-2: down")
         eventually(lambda: "pdns-1: checking" in daemon.ctl(status=1), True)
         assert daemon.ctl(status=1).startswith("ddns-mux is degraded: pdns-2: ")
+
+
+@pytest.mark.parametrize("fault", ["refused", "silent", "disabled"])
+def test_outage_at_a_large_site_is_explained_at_once(rig, tmp_path, fault):
+    more = [f"{n}.10.in-addr.arpa." for n in range(50)]
+    zones, page = STATUS_ZONES + more, tmp_path / "index.html"
+    rig.zones += tuple(more)
+    daemon, _, server = rig.quick_start(
+        "knot", "knot", sync_zones=zones, keys=[CLIENT_KEY.config(zones=zones)],
+        **mux.NO_DEADLINE)
+    if fault == "disabled":
+        daemon.ctl("disable", server.name)
+    else:
+        daemon.links[server].cut(fault)
+        daemon.ctl("verify")
+        wait_down(daemon, server)
+    for zone in zones:
+        daemon.update("add pc 60 TXT a", zone=zone)
+    row = r"\nknot-2 .*\n  52 zones +52 updates behind +0 .*\n\n"
+    text = wait_for(lambda: re.search(row, daemon.ctl(status=1)),
+                    "the zones are not in one row").string
+    assert re.match("ddns-mux is degraded: knot-2: .*[.] Updates continue, "
+                    "and the server will catch up\n", text)
+    assert len(text.splitlines()) < 24
+    assert daemon.ctl("-v", status=1).count("1 update behind") == 52
+    assert sum(zone["missed_updates"] for zone in report(daemon)["zones"]) == 52
+    daemon.reload(status_page=str(page))
+    wait_for(lambda: page.exists() and "will catch up" in page.read_text(),
+             "the page does not explain the outage")
+    assert re.findall(r"\d+ updates? behind", page.read_text()) == [
+        "52 updates behind"]
+    daemon.links[server].is_cut = False
+    daemon.ctl("enable", server.name)
+    for zone in zones:
+        rig.converge(zone=zone)
 
 
 def test_servers_that_fail_every_update_are_critical(rig):

@@ -10,10 +10,11 @@ from harness import wire
 from harness.mux.control_client import ctl_json, zone_status
 from harness.real.messages import send_update
 from harness.scripted import fake
-from harness.scripted.sync import add_address
+from harness.scripted.sync import add_address, fqdn, zone_server
 from harness.wait import wait_for
 from harness.wire import ZONE
 from harness.wire.expect import assert_responds
+from harness.wire.kea_updates import REVERSE
 
 
 @pytest.mark.bsd_sandbox
@@ -64,6 +65,46 @@ def test_status_counts_the_updates_that_a_down_target_misses(synced, pair):
     daemon.ctl("wait")
     assert zone_status(daemon)["mem-2"]["missed_updates"] == 0
     daemon.wait_log("mem-2: 3 names repaired")
+
+
+@pytest.mark.parametrize("synced, confirmation, outlook", [
+    ([ZONE, REVERSE], "available", "and the server will catch up"),
+    ([ZONE], "available", "but the server will catch up only in synced zones"),
+    ([], "available", "but the server will not catch up by itself"),
+    ([ZONE, REVERSE], "all", None), ([], "all", None)],
+    ids=["sync", "mixed", "plain", "sync-all", "plain-all"])
+def test_first_line_says_what_an_outage_means(start, pair, synced, confirmation,
+                                              outlook):
+    def outlooks(state):
+        daemon.ctl("verify")
+        text = wait_for(lambda: re.match(f"ddns-mux is {state}: .*",
+                                         daemon.ctl(status=None)), state)
+        found = re.findall("Updates continue, (.*)", text[0])
+        assert ("catch up" in " ".join(text.string.split())) == bool(found)
+        return found
+    daemon = start(pair, [wire.GOLDEN_KEY.config(zones=[ZONE, REVERSE])],
+                   control_socket=True, require_confirmation=confirmation,
+                   **{"sync_zones": synced} if synced else {})
+    daemon.ctl("wait")
+    pair[1].stop()
+    if outlook:
+        assert outlooks("degraded: mem-2") == [outlook]
+        pair[0].stop()
+    assert outlooks("down") == []
+
+
+def test_outage_hides_no_conflict_among_many_zones(start, stack):
+    zones = [ZONE, *(f"z{n}.test" for n in range(8))]
+    servers = [zone_server(stack, number, zones=zones) for number in (1, 2)]
+    servers[1].edit(f"{fqdn('pc')}. 60 A 192.0.2.1")
+    daemon = start(servers, control_socket=True, sync_zones=zones,
+                   require_confirmation="available")
+    wait_for(lambda: daemon.ctl(status=1).count("8 zones") == 2, "no pass")
+    servers[1].stop()
+    daemon.ctl("verify")
+    rows = rf"mem-2 .* down .*\n  {ZONE}\. +\w+ +1 .*\n  8 zones +unverified "
+    text = wait_for(lambda: re.search(rows, daemon.ctl(status=1)), rows).string
+    assert "must be running to resolve the conflict" in " ".join(text.split())
 
 
 def test_json_overrides_the_verbose_option(controlled):

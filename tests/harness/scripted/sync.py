@@ -14,9 +14,8 @@ SYNCED = dict(AVAILABLE, sync_zones=[ZONE, kea_updates.REVERSE],
               control_socket=True, **LONG_DEADLINE)
 
 
-def zone_server(stack, number):
-    return stack.enter_context(ZoneServer(
-        f"mem-{number}", [ZONE, kea_updates.REVERSE]))
+def zone_server(stack, number, zones=(ZONE, kea_updates.REVERSE)):
+    return stack.enter_context(ZoneServer(f"mem-{number}", zones))
 
 
 def refuse_updates(server, code):
