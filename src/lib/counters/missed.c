@@ -7,39 +7,41 @@
 
 #include "lib/base/compat.h"
 
-/* Returns the entry of a target and a zone, or NULL. */
-static struct missed_entry *
-find_entry(struct missed_list *list, const char *target,
+static const struct name root = {.len = 1};
+
+/* Returns the index of the entry of a target and a zone, or list->count. */
+static size_t
+find_entry(const struct missed_list *list, const char *target,
     const struct name *zone)
 {
-	struct missed_entry *entry;
+	size_t i;
 
-	for (entry = list->entries; entry < list->entries + list->count;
-	     entry++) {
-		if (name_eq(&entry->updates.zone, zone) &&
-		    strcasecmp(entry->target, target) == 0)
-			return entry;
+	for (i = 0; i < list->count; i++) {
+		if (name_eq(&list->entries[i].updates.zone, zone) &&
+		    strcasecmp(list->entries[i].target, target) == 0)
+			break;
 	}
-	return NULL;
+	return i;
 }
 
 void
 missed_add(struct missed_list *list, const char *target,
     const struct missed_updates *updates, uint64_t now_us)
 {
-	static const struct name root = {.len = 1};
 	const struct name *zone = &updates->zone;
-	struct missed_entry *entry = find_entry(list, target, zone);
+	size_t i = find_entry(list, target, zone);
+	struct missed_entry *entry;
 
-	if (entry == NULL && list->count >= MISSED_ENTRIES_MAX) {
+	if (i == list->count && list->count >= MISSED_ENTRIES_MAX) {
 		zone = &root;
-		entry = find_entry(list, target, zone);
+		i = find_entry(list, target, zone);
 	}
-	if (entry == NULL) {
+	entry = list->entries + i;
+	if (i == list->count) {
 		/* Only targets that a reload has removed can use these up. */
 		if (list->count == MISSED_ENTRIES_MAX + CONF_TARGETS_MAX)
 			return;
-		entry = &list->entries[list->count++];
+		list->count++;
 		*entry = (struct missed_entry){.updates.zone = *zone};
 		name_lower(&entry->updates.zone);
 		strlcpy(entry->target, target, sizeof(entry->target));
@@ -88,17 +90,8 @@ bool
 missed_contains(const struct missed_list *list, const char *target,
     const struct name *zone)
 {
-	size_t i;
-
-	for (i = 0; i < list->count; i++) {
-		const struct missed_entry *entry = &list->entries[i];
-
-		if (strcasecmp(entry->target, target) == 0 &&
-		    (name_eq(&entry->updates.zone, zone) ||
-			name_is_root(&entry->updates.zone)))
-			return true;
-	}
-	return false;
+	return find_entry(list, target, zone) < list->count ||
+	       find_entry(list, target, &root) < list->count;
 }
 
 void
