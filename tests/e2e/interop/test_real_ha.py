@@ -14,7 +14,8 @@ import pytest
 
 from harness import mux
 from harness.guides import guide
-from harness.guides.guide_site import (EXISTING_DHCP, merged_into_kea,
+from harness.guides.guide_site import (EXISTING_DHCP, PAIR_CERTIFICATE,
+                                       create_pair_certificate, merged_into_kea,
                                        with_local_hooks, with_other_hooks)
 from harness.guides.hosts import LIMIT, DhcpClient, Host, Network
 from harness.real import FORWARD, REVERSE4
@@ -88,7 +89,7 @@ def d2_settings():
 def dhcp_configuration(name):
     """Returns kea-dhcp4.conf of doc/HA.md 1.2, for the named host."""
     text = merged_into_kea(EXISTING_DHCP, guide.section("QUICKSTART 4")[1].text)
-    text = with_other_hooks(text, guide.section("HA 1.2")[0].text)
+    text = with_other_hooks(text, guide.figure("HA 1.2", "high-availability"))
     return with_local_hooks(text).replace('"this-server-name": "kea"',
                                           f'"this-server-name": "{name}"')
 
@@ -110,6 +111,7 @@ class HaNode(Host):
                    mux.settings_text(mux_settings()) + "\n")
         self.write("/etc/kea/kea-dhcp-ddns.conf", json.dumps(d2_settings()))
         self.write("/etc/kea/kea-dhcp4.conf", dhcp_configuration(self.name))
+        create_pair_certificate(self)
         return self
 
     def boot(self):
@@ -227,6 +229,7 @@ def test_pair_survives_power_cuts_and_a_wiped_server(stack):
     laptop, phone, printer, intruder = (
         stack.enter_context(HaClient(network, "client", f"192.0.2.{number}"))
         for number in range(20, 24))
+    two.write(PAIR_CERTIFICATE, one.run(f"cat {PAIR_CERTIFICATE}"))
     one.boot()
     two.boot()
     wait_recovered(nodes)
