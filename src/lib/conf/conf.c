@@ -168,17 +168,16 @@ conf_is_updatable(const struct conf *conf, const struct name *zone)
 }
 
 bool
-conf_has_zone(const struct conf *conf, const struct name *zone)
+conf_lists_zone(const struct conf *conf, const struct name *zone)
 {
 	const struct zone_set *set;
-	size_t i, nlisted = 0;
+	size_t i;
 
 	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
 		if (zone_set_contains(set, zone))
 			return true;
-		nlisted += set->count;
 	}
-	return nlisted == 0 || conf_is_updatable(conf, zone);
+	return false;
 }
 
 bool

@@ -309,9 +309,9 @@ bool conf_has_competing_keys(const struct conf *conf);
 /* Returns whether the "zones" of some client key, other than CONF_RECORD_KEY,
  * cover this zone. */
 bool conf_is_updatable(const struct conf *conf, const struct name *zone);
-/* Returns whether the configuration lists this lowercase zone, lists no zones
- * at all, or lets a client update it; see conf_is_updatable(). */
-bool conf_has_zone(const struct conf *conf, const struct name *zone);
+/* Returns whether any "zones", or sync_zones, has this very zone, which is in
+ * lower case. */
+bool conf_lists_zone(const struct conf *conf, const struct name *zone);
 /* Returns the longest timeout_ms of any target, in microseconds. */
 uint64_t conf_max_timeout_us(const struct conf *conf);
 /* Returns whether the zone is one of sync_zones. */

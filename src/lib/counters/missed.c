@@ -122,9 +122,28 @@ missed_prune(struct missed_list *list, const struct conf *conf)
 
 		if (target == NULL || conf_is_synced(conf, zone) ||
 		    !(name_is_root(zone) ||
-			(conf_has_zone(conf, zone) &&
-			    conf_serves_zone(conf, target, zone))))
+			conf_serves_zone(conf, target, zone)))
 			entry->updates.count = 0;
+	}
+	compact(list);
+}
+
+void
+missed_forget_removed(struct missed_list *list, const struct conf *conf,
+    const struct conf *previous)
+{
+	size_t i;
+
+	for (i = 0; i < list->count; i++) {
+		const struct name *zone = &list->entries[i].updates.zone;
+		/* At a start, assume that some client could update the zone. */
+		bool may_have_left = previous != NULL
+					 ? conf_lists_zone(previous, zone)
+					 : !conf_is_updatable(conf, zone);
+
+		if (may_have_left && !conf_lists_zone(conf, zone) &&
+		    !name_is_root(zone))
+			list->entries[i].updates.count = 0;
 	}
 	compact(list);
 }

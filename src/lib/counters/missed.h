@@ -49,9 +49,14 @@ bool missed_contains(const struct missed_list *list, const char *target,
  * start_us (mono_us), so the entries with a later update stay. */
 void missed_settle(struct missed_list *list, const struct name *zone,
     uint64_t start_us);
-/* Removes the entries of the zones that conf syncs or no longer has, and of the
- * targets that no longer get their zone. */
+/* Removes the entries of the zones that conf syncs, and of the targets that no
+ * longer get their zone. */
 void missed_prune(struct missed_list *list, const struct conf *conf);
+/* Removes the entries of the zones that previous lists, and conf does not. At a
+ * start, previous is NULL, and the unlisted zones go that no client may
+ * update. */
+void missed_forget_removed(struct missed_list *list, const struct conf *conf,
+    const struct conf *previous);
 /* Removes the first count entries. */
 void missed_remove_first(struct missed_list *list, size_t count);
 

@@ -132,12 +132,12 @@ def test_miss_ends_when_its_zone_leaves_the_file(plain, pair, file, event):
     daemon.ctl("status")
 
 
-def test_miss_outlasts_a_change_to_the_parent_domain(plain, pair):
-    daemon = plain(pair, keys_of_init(ZONE, REVERSE))
+def test_miss_ends_with_its_zone_although_a_parent_remains(plain, pair):
+    daemon = plain(pair, keys_of_init(ZONE, "in-addr.arpa", REVERSE))
     miss(daemon, [REVERSE])
     daemon.rewrite(pair, keys_of_init(ZONE, "in-addr.arpa"), **daemon.settings)
     daemon.ctl("reload")
-    assert missed(daemon) == [0, 1]
+    assert missed(daemon) == [0, 0]
 
 
 def test_miss_in_a_zone_that_was_never_listed_is_shown(plain, pair):
@@ -146,6 +146,8 @@ def test_miss_in_a_zone_that_was_never_listed_is_shown(plain, pair):
     assert send_update(daemon.tcp[1], RECORD_KEY, [f"add {PC}"],
                        ZONE) == "NOERROR"
     wait_missed(daemon, [0, 1])
+    daemon.ctl("reload")
+    assert missed(daemon) == [0, 1]
 
 
 def test_miss_ends_when_its_zone_is_synced(plain, pair):

@@ -140,8 +140,8 @@ test_configuration_ends_entries(void **state)
 static void
 test_zone_that_has_left_the_configuration_is_forgotten(void **state)
 {
-	struct name zones[] = {name_of("a"), name_of("b")};
-	struct build *b = build_new(2, 2);
+	struct name zones[] = {name_of("a"), name_of("b"), name_of("sub.a")};
+	struct build *b = build_new(2, 2), *previous = build_new(2, 1);
 
 	(void)state;
 	b->clients[0].tsig.name = name_of(CONF_RECORD_KEY);
@@ -150,20 +150,23 @@ test_zone_that_has_left_the_configuration_is_forgotten(void **state)
 	add("t0", "B", 1, 10);
 	add("t0", "c", 1, 10);
 	add("t0", ".", 1, 10);
-	/* No zone is listed, and there is no other key. */
-	b->conf.nclients = 1;
-	missed_prune(&list, &b->conf);
-	/* Another target lists b, and the second key may update all zones. */
-	b->conf.nclients = 2;
-	b->conf.targets[1].zones = (struct zone_set){zones + 1, 1};
-	missed_prune(&list, &b->conf);
+	/* Starts. At first, the second key may update all zones. */
+	missed_forget_removed(&list, &b->conf, NULL);
 	assert_entries("t0 a. 1;t0 sub.a. 1;t0 b. 1;t0 c. 1;t0 . 1;");
 	b->clients[1].zones = (struct zone_set){zones, 1};
-	missed_prune(&list, &b->conf);
+	b->conf.targets[1].zones = (struct zone_set){zones + 1, 1};
+	missed_forget_removed(&list, &b->conf, NULL);
 	assert_entries("t0 a. 1;t0 sub.a. 1;t0 b. 1;t0 . 1;");
-	b->conf.targets[1].zones.count = 0;
-	missed_prune(&list, &b->conf);
-	assert_entries("t0 a. 1;t0 sub.a. 1;t0 . 1;");
+
+	/* Reloads. A zone that was never listed stays. */
+	add("t0", "c", 1, 10);
+	previous->clients[0].zones = (struct zone_set){zones, 2};
+	missed_forget_removed(&list, &b->conf, &previous->conf);
+	assert_entries("t0 a. 1;t0 sub.a. 1;t0 b. 1;t0 . 1;t0 c. 1;");
+	previous->clients[0].zones = (struct zone_set){zones + 2, 1};
+	missed_forget_removed(&list, &b->conf, &previous->conf);
+	assert_entries("t0 a. 1;t0 b. 1;t0 . 1;t0 c. 1;");
+	build_free(previous);
 	build_free(b);
 }
 
