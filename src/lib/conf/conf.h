@@ -291,14 +291,6 @@ const char *conf_summary(const struct conf *conf, char text[CONF_SUMMARY_MAX]);
  */
 void conf_diff(const struct conf *old, const struct conf *new,
     void (*line)(void *arg, const char *line), void *arg);
-/*
- * Returns a zone that both configurations sync, and whose edit source in new
- * did not get its updates in old, although another of its targets did. Returns
- * NULL if there is none. A target keeps its identity if it keeps either its
- * name or its server.
- */
-const struct name *conf_diff_find_unfilled_source(const struct conf *old,
-    const struct conf *new);
 
 /* Sets *zones to the names in sync_zones and in all "zones", except the root.
  * The caller frees zones->names. Returns false if out of memory. */

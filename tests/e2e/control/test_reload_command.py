@@ -4,7 +4,7 @@
 import pytest
 
 from harness.mux import muxctl
-from harness.wire import GOLDEN_KEY, ZONE
+from harness.wire import GOLDEN_KEY
 from harness.wire.expect import assert_responds
 
 
@@ -21,38 +21,6 @@ def test_reload_reports_its_result(controlled):
     assert text.endswith("reload failed: keeping the previous configuration\n")
     assert "FAILED" in daemon.ctl("status", status=1)
     assert_responds(daemon.udp)
-
-
-@pytest.mark.parametrize("before, after, synced_before, is_refused", [
-    (None, {}, ZONE, True),
-    ({"zones": "example.net"}, {}, ZONE, True),
-    ({"name": "old", "address": "127.0.0.1:9"}, {}, ZONE, True),
-    ({}, {}, ZONE, False),
-    ({"name": "old"}, {}, ZONE, False),
-    ({}, {"address": "127.0.0.1:9"}, ZONE, False),
-    (None, {}, "example.net", False)],
-    ids=["added", "given the zone", "replaced", "known", "renamed",
-         "renumbered", "newly synced"])
-def test_edit_source_must_have_had_the_zone(start, targets, before, after,
-                                            synced_before, is_refused):
-    """before and after have the changes of the second target's settings."""
-    one, two = targets("one", "two")
-    second = [] if before is None else [two.config() | before]
-    daemon = start([one, *second], control_socket=True,
-                   sync_zones=synced_before)
-    daemon.rewrite([one, two.config() | after], control_socket=True,
-                   sync_zones=ZONE, sync_edits_from="two")
-    text = daemon.ctl("reload", status=int(is_refused))
-    assert ("edit source two is new to" in text) == is_refused
-
-
-def test_only_server_can_be_replaced_as_the_edit_source(start, targets):
-    """No other server has edits to lose, or could be the source meanwhile."""
-    one, two = targets("one", "two")
-    settings = dict(control_socket=True, sync_zones=ZONE)
-    daemon = start([one], sync_edits_from="one", **settings)
-    daemon.rewrite([two], sync_edits_from="two", **settings)
-    assert "target two: added" in daemon.ctl("reload")
 
 
 @pytest.mark.bsd_sandbox

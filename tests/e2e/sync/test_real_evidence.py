@@ -114,7 +114,7 @@ def test_copy_without_the_record_is_no_evidence(rig, start_init):
 # A source that cannot be trusted
 
 
-@pytest.mark.parametrize("how", ["restart", "reloads"])
+@pytest.mark.parametrize("how", ["restart", "reload", "reloads"])
 def test_edits_of_a_clone_are_conflicts(rig, start_init, how):
     daemon, source, other = start_init("pdns", "pdns")
     backup = source.backup()
@@ -127,6 +127,8 @@ def test_edits_of_a_clone_are_conflicts(rig, start_init, how):
         if how == "restart":
             daemon.stop()
             daemon = rig.restart(daemon, sync_edits_from=clone.name)
+        elif how == "reload":
+            daemon.reload(sync_edits_from=clone.name)
         else:
             with clone.stopped():
                 daemon.reload()
