@@ -4,6 +4,9 @@
 #include "support.h"
 #include "daemon.h"
 
+/* A mux ignores connections that are closed more often. */
+#define FREQUENT_CLOSING_US (30 * SECOND)
+
 /* The times of the last events at one name. 0 is never. */
 static struct events {
 	uint64_t changed_us; /* by anything, on any target */
@@ -341,6 +344,18 @@ lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
 				d->moved_us > equal_us);
 }
 
+/* Judges a pin on a source that is a joining copy. */
+static enum verdict
+judge_old_source(const struct server *s, unsigned zone)
+{
+	/* A zone file has been loaded into the running source. */
+	if (damages[zone].running_us[s->index] != 0)
+		return LIMIT_NO_VERSION;
+	/* Its restart may have looked like the end of an idle connection. */
+	return s->idle_us < FREQUENT_CLOSING_US ? LIMIT_NEEDLESS_PIN
+						: VERDICT_BROKEN;
+}
+
 enum verdict
 stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
     unsigned name)
@@ -354,11 +369,8 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	/* A pinned copy would not follow its lease. */
 	if (targets_contain(leased, s->index))
 		return VERDICT_BROKEN;
-	/* A zone file has been loaded into the running source. */
 	if (!server_is_current(s, zone))
-		return is_source && damages[zone].running_us[s->index] != 0
-			   ? LIMIT_NO_VERSION
-			   : VERDICT_BROKEN;
+		return is_source ? judge_old_source(s, zone) : VERDICT_BROKEN;
 	if (at->edited_us[s->index] > equal_us &&
 	    (!is_source || !targets_is_empty(leased)))
 		return VERDICT_KEPT;
