@@ -319,6 +319,20 @@ was_source_interrupted(const struct daemon *d, unsigned zone, uint64_t since_us)
 	return d->changed_us > since_us;
 }
 
+/* Returns true if a mux has written a name, and the baseline then cannot show
+ * which side was edited. */
+static bool
+is_change_ambiguous(const struct daemon *d, const struct server *s,
+    unsigned zone, unsigned name)
+{
+	uint64_t equal_us = events[zone][name].equal_us[d->index];
+	bool is_purged = s->zones[zone].nodes[name].stamp.len == 0;
+
+	return events[zone][name].written_us > equal_us &&
+	       (is_purged || damages[zone].any_us > equal_us ||
+		   was_source_interrupted(d, zone, equal_us));
+}
+
 /* Returns true if a mux lacks the evidence that a target's records of a name
  * may be removed, or that those of the source may be copied (L13). */
 static bool
@@ -331,11 +345,8 @@ lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
 	bool is_edited = is_edited_since(at, equal_us);
 
 	if (!daemon_names(d, s->index, zone))
-		return is_edited &&
-		       (lacks_digest(d, s, zone, name) ||
-			   (at->written_us > equal_us &&
-			       (is_damaged ||
-				   was_source_interrupted(d, zone, equal_us))));
+		return is_edited && (lacks_digest(d, s, zone, name) ||
+					is_change_ambiguous(d, s, zone, name));
 	/* The source has missed a lease. */
 	if (!targets_is_empty(find_leased(zone, name)))
 		return lacks_digest(d, s, zone, name);
