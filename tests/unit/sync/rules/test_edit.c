@@ -371,6 +371,9 @@ static const struct kept_row {
 	.pinned = {0}},
     {"a lease elsewhere", "", "",
 	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = {1, 1, 1}},
+    {"a lease elsewhere, and a third has the edit", "", "",
+	{{FLAGGED, "", "a1"}, {CURRENT, LEASE, "a2 z1"}, {CURRENT, "", "a1"}},
+	{1, 1, 1}, .undone = 4},
     {"a lease of another type", "", "",
 	{{FLAGGED, "", "t1"}, {CURRENT, LEASE, "a2 z1"}}, .pinned = {0}},
     {"an update without a lease", "", "",
@@ -463,6 +466,30 @@ test_edits_that_are_kept(void **state)
 		check_kept(&kept_rows[i], MEMORY_SUMMARY);
 		check_kept(&kept_rows[i], MEMORY_NONE);
 	}
+}
+
+/* After a restart, the source has deleted the neighbour of a pinned name. */
+static void
+test_pinned_name_does_not_affect_its_group(void **state)
+{
+	static const struct copy before[COPIES] = {
+	    {FLAGGED, "", "n1"}, {CURRENT, "", "n1"}};
+	static const struct copy rows[][COPIES] = {
+	    {{FLAGGED, "", ""}, {CURRENT, PIN, "a1 n1"}},
+	    {{FLAGGED, PIN, "a1"}, {CURRENT, LEASE, "a2 z1 n1"}},
+	};
+	struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
+	struct passes p = {.source = SOURCE, .summary = &summary};
+	size_t i;
+
+	(void)state;
+	plan_pass(&p, before);
+	summary_renew(&summary, p.diff.summaries, p.plan.read);
+	for (i = 0; i < NELEM(rows); i++) {
+		plan_pass(&p, rows[i]);
+		assert_int_equal(p.plan.unpinned, TARGETS_EMPTY);
+	}
+	free_passes(&p);
 }
 
 static void
@@ -804,6 +831,7 @@ main(void)
 	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_edits_that_are_kept),
 	    cmocka_unit_test(test_revocation_pins_the_edits_of_the_source),
+	    cmocka_unit_test(test_pinned_name_does_not_affect_its_group),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
