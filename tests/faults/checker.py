@@ -222,17 +222,20 @@ class Checker:
             return "L8 no-version"
         return None
 
-    def may_conflict(self, name, contents):
+    def may_conflict(self, name, contents, lacks_evidence=False):
         """Guarantee 3. A conflict needs an edit or L8. A source with the right
         to edit leaves one only to keep a record that was added by hand: on
-        another target, or where a lease has overtaken it."""
+        another target, or where a lease has overtaken it. Without evidence, it
+        also leaves one for its own edit (L13)."""
         if self.source is not None and has_right(contents[self.source],
                                                  zone_of(name)):
             is_leased = any(rtype == DHCID for content in contents
                             for rtype, _ in content.get(name, ()))
-            return any(c.is_edit and c.update.result(EMPTY) and
-                       (self.is_stray(c) or is_leased)
-                       for c in self.changes[name])
+            edits = [c for c in self.changes[name] if c.is_edit]
+            if lacks_evidence and not all(map(self.is_stray, edits)):
+                return True
+            return any(c.update.result(EMPTY) and
+                       (self.is_stray(c) or is_leased) for c in edits)
         return (any(change.is_edit for change in self.changes[name]) or
                 any(loss.keeps_records for loss in self.history.losses))
 

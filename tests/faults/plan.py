@@ -58,6 +58,7 @@ ORDINARY = {
                "wiped", "edited"),
     "mux": ("reload", "worker killed")}
 RESTARTS = "restart", "mux killed"
+WORKER_ENDS = *RESTARTS, "mux lost", "reload", "worker killed", "new"
 NAMES_PER_DAY, VISITORS = 50, 12  # short-lived names; how many in a round
 
 
@@ -114,6 +115,15 @@ class Plan(NamedTuple):
     @property
     def new_target(self):
         return next((f.subject for f in self.faults if f.kind == "new"), None)
+
+    @property
+    def hides_evidence(self):
+        """Whether a fault can cost a mux its baseline, or its connection to the
+        edit source (doc/design/SYNC.md 7, L13)."""
+        return any(
+            fault.kind in (*WORKER_ENDS, "partition") or
+            (fault.scope == "target" and fault.subject == self.edit_source and
+             fault.kind not in EDITS) for fault in self.faults)
 
     def kinds(self):
         return {*(fault.kind for fault in self.faults),

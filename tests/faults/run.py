@@ -130,7 +130,8 @@ class Run:
                 contents = without_refused(contents, self.plan.servers)
             names = checker.different(contents)
             found = self.checker()
-            if all(found.may_conflict(name, contents) for name in names):
+            if all(found.may_conflict(name, contents, self.plan.hides_evidence)
+                   for name in names):
                 return bool(names)
         raise AssertionError("the targets do not converge")
 
