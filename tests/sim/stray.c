@@ -333,26 +333,39 @@ is_change_ambiguous(const struct daemon *d, const struct server *s,
 		   was_source_interrupted(d, zone, equal_us));
 }
 
+/* Returns true if a target has missed a write of a name. */
+static bool
+is_behind(const struct server *s, unsigned zone, unsigned name)
+{
+	const struct history *h;
+
+	TYPES_FOREACH (h, zone, name) {
+		if (history_is_behind(h, s))
+			return true;
+	}
+	return false;
+}
+
 /* Returns true if a mux lacks the evidence that a target's records of a name
- * may be removed, or that those of the source may be copied (L13). */
+ * may be removed (L13). */
 static bool
 lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
     unsigned name)
 {
 	const struct events *at = &events[zone][name];
 	uint64_t equal_us = at->equal_us[d->index];
-	bool is_damaged = damages[zone].any_us > equal_us;
 	bool is_edited = is_edited_since(at, equal_us);
 
 	if (!daemon_names(d, s->index, zone))
 		return is_edited && (lacks_digest(d, s, zone, name) ||
 					is_change_ambiguous(d, s, zone, name));
-	/* The source has missed a lease. */
-	if (!targets_is_empty(find_leased(zone, name)))
-		return lacks_digest(d, s, zone, name);
-	/* It is losing its right. */
-	return is_edited && (is_damaged || d->forgot_us > equal_us ||
-				d->moved_us > equal_us);
+	/* The source has missed a lease, or any update if it has no right. */
+	if (targets_is_empty(find_leased(zone, name)) &&
+	    s->zones[zone].has_right)
+		return false;
+	return is_behind(s, zone, name) &&
+	       (at->edited_us[s->index] > equal_us ||
+		   lacks_digest(d, s, zone, name));
 }
 
 /* Judges a pin on a source that is a joining copy. */

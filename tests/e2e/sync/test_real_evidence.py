@@ -8,11 +8,11 @@ import pytest
 
 from harness.host.namespace import free_port
 from harness.real import FORWARD, HOST
-from harness.real.kea import claim, release
+from harness.real.kea import claim, release, renew
 from harness.real.keys import CLIENT_KEY, random_key
 from harness.real.kinds import KINDS
 from harness.real.rig import QUICK_START
-from harness.real.sync_cases import (assert_conflict, cold_start, host_names,
+from harness.real.sync_cases import (assert_conflict, host_names,
                                      keep_records_of, wait_repaired)
 from harness.real.zones import STATIC, data
 from harness.wait import eventually
@@ -178,22 +178,22 @@ def test_loss_of_new_names_stops_the_rest_of_the_accident(rig, start_init,
         wait_conflicts(rig.restart(daemon), other, len(names) + 1)
 
 
-@pytest.mark.parametrize("is_other_down", [False, True])
-def test_lease_replaces_no_addition_in_conflict(rig, is_other_down):
-    """There is no state_dir, so the start makes the addition a conflict."""
-    daemon, source, other = rig.quick_start("pdns", "pdns")
+@pytest.mark.parametrize("has_ended", [False, True], ids=["lasts", "ended"])
+@pytest.mark.parametrize("was_leased", [False, True], ids=["new", "static"])
+def test_lease_replaces_no_edit_in_conflict(rig, was_leased, has_ended):
+    """There is no state_dir, so the start makes the edit a conflict."""
+    daemon, source, _ = rig.quick_start("pdns", "pdns")
+    if was_leased:
+        daemon.update(*claim("printer", "guest"))
+        daemon.wait()
     daemon.stop()
-    rig.edit(source, PRINTER)
-    if is_other_down:
-        with other.stopped():
-            daemon = cold_start(rig, {})
-            eventually(lambda: "edits" in str(source.axfr()), False)
-    else:
-        daemon = rig.restart(daemon)
+    rig.edit(source, "delete printer", PRINTER)
+    daemon = rig.restart(daemon)
     wait_conflicts(daemon, source, 1)
     with source.stopped():
-        assert daemon.send(*claim("printer", "guest")) == "NOERROR"
-        if not is_other_down:
+        request = renew if was_leased else claim
+        assert daemon.send(*request("printer", "guest")) == "NOERROR"
+        if has_ended:
             assert daemon.send(*release("printer", "guest")) == "NOERROR"
     wait_conflicts(daemon, source, 1)
     keep_records_of(rig, daemon, source)

@@ -381,6 +381,12 @@ static const struct kept_row {
     {"a lease that has ended", "", "",
 	{{FLAGGED, "", "a1"}, {CURRENT, "*50", ""}, {CURRENT, LEASE, "a2 z1"}},
 	.pinned = {0}},
+    {"an ended lease, and no right", "", "",
+	{{CURRENT, "", "a1"}, {CURRENT, "*50", ""}}, .pinned = {1, 1, 1}},
+    {"a missed deletion, and no right", "", "a1",
+	{{CURRENT, "", "a1"}, {CURRENT, "*50", ""}}, .pinned = {0, 0, 1}},
+    {"an addition, and no right", "", "",
+	{{CURRENT, "", "a1"}, {CURRENT, "", ""}}, .pinned = {0}},
     {"the source has the lease", LEASE, "a1 z1",
 	{{FLAGGED, LEASE, "a3 z1"}, {CURRENT, NEW_LEASE, "a2 z1"}},
 	.pinned = {0}},
@@ -490,34 +496,6 @@ test_pinned_name_does_not_affect_its_group(void **state)
 		assert_int_equal(p.plan.unpinned, TARGETS_EMPTY);
 	}
 	free_passes(&p);
-}
-
-static void
-test_revocation_pins_the_edits_of_the_source(void **state)
-{
-	static const struct row {
-		const char *name;
-		struct copy copies[COPIES];
-		target_set pinned;
-	} rows[] = {
-	    {"added", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}}, ONLY_SOURCE},
-	    {"changed", {{FLAGGED, "", "a2"}, {CURRENT, "", "a1"}},
-		ONLY_SOURCE},
-	    {"deleted", {{FLAGGED, "", ""}, {CURRENT, "", "a1"}}, 0},
-	    {"a lease", {{FLAGGED, "", "a1 z1"}, {CURRENT, "", ""}}, 0},
-	    {"outdated", {{FLAGGED, "", "a1"}, {CURRENT, "a50", "a2"}}, 0},
-	    {"no right to lose", {{CURRENT, "", "a1"}, {CURRENT, "", ""}}, 0},
-	};
-	const struct row *row;
-
-	(void)state;
-	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct passes p = {.source = SOURCE, .edits.must_revoke = true};
-
-		plan_pass(&p, row->copies);
-		check_row_int(row->name, p.diff.names->pinned, row->pinned);
-		free_passes(&p);
-	}
 }
 
 static void
@@ -830,7 +808,6 @@ main(void)
 	    cmocka_unit_test(test_source_lacks_a_version),
 	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_edits_that_are_kept),
-	    cmocka_unit_test(test_revocation_pins_the_edits_of_the_source),
 	    cmocka_unit_test(test_pinned_name_does_not_affect_its_group),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
