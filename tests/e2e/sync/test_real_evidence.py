@@ -238,6 +238,20 @@ def test_edit_during_an_outage_is_copied(rig, start_init, how):
     rig.wait_and_compare(daemon)
 
 
+def test_second_edit_in_an_outage_of_a_third_is_copied(rig, start_init):
+    daemon, source, other, third = start_init("pdns", "pdns", "knot")
+    with third.stopped():
+        rig.edit(source, *WRONG_MAIL)
+        daemon.verify()
+        wait_repaired(rig, other)
+        daemon.verify()
+        with daemon.without_transfers(source, other):
+            rig.edit(source, "delete mail A")
+            daemon.reload()
+        wait_repaired(rig, other)
+    rig.wait_and_compare(daemon)
+
+
 def test_edit_after_an_update_in_an_outage_is_copied(rig, start_init):
     daemon, source, other = start_init("pdns", "pdns", **with_record_key())
     with daemon.without_transfers(other):
