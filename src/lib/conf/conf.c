@@ -417,10 +417,9 @@ conf_is_same_view(const struct conf_target *a, const struct conf_target *b)
 }
 
 bool
-conf_is_same_server(const struct conf_target *a, const struct conf_target *b)
+conf_is_same_address(const struct conf_target *a, const struct conf_target *b)
 {
-	return addr_eq(&a->addr, &b->addr) &&
-	       strcasecmp(a->host, b->host) == 0 && conf_is_same_view(a, b);
+	return addr_eq(&a->addr, &b->addr) && strcasecmp(a->host, b->host) == 0;
 }
 
 bool

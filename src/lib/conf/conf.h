@@ -266,8 +266,8 @@ const char *conf_target_address(const struct conf_target *target,
  * is, whether they have the same key name and source_address. */
 bool conf_is_same_view(const struct conf_target *a,
     const struct conf_target *b);
-/* Returns whether two targets have the same address and the same view. */
-bool conf_is_same_server(const struct conf_target *a,
+/* Returns whether two targets have the same address or host name, and port. */
+bool conf_is_same_address(const struct conf_target *a,
     const struct conf_target *b);
 /* Returns the listen address that receives what is sent to addr, or NULL. */
 const struct addr *conf_find_listener(const struct conf *conf,

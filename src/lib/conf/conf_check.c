@@ -150,7 +150,9 @@ check_target(struct conf_ctx *ctx, size_t nth)
 	for (i = 0; i < nth; i++) {
 		has_name |=
 		    strcasecmp(conf->targets[i].name, target->name) == 0;
-		has_address |= conf_is_same_server(&conf->targets[i], target);
+		has_address |=
+		    conf_is_same_address(&conf->targets[i], target) &&
+		    conf_is_same_view(&conf->targets[i], target);
 	}
 	/* Names identify targets in the log. */
 	if (has_name && target->name[0] != '\0')

@@ -114,7 +114,7 @@ def test_copy_without_the_record_is_no_evidence(rig, start_init):
 # A source that cannot be trusted
 
 
-@pytest.mark.parametrize("how", ["restart", "reload", "reloads"])
+@pytest.mark.parametrize("how", ["restart", "reload", "reloads", "address"])
 def test_edits_of_a_clone_are_conflicts(rig, start_init, how):
     daemon, source, other = start_init("pdns", "pdns")
     backup = source.backup()
@@ -123,11 +123,14 @@ def test_edits_of_a_clone_are_conflicts(rig, start_init, how):
     clone.restore({clone.dir / path.name: content
                    for path, content in backup.items()})
     clone.edit(*DAMAGE)
+    if how == "address":
+        rig.servers.remove(source)
+        clone.name = source.name
     with rig.unchanged():
         if how == "restart":
             daemon.stop()
             daemon = rig.restart(daemon, sync_edits_from=clone.name)
-        elif how == "reload":
+        elif how in ("reload", "address"):
             daemon.reload(sync_edits_from=clone.name)
         else:
             with clone.stopped():
