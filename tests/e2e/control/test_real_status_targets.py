@@ -53,7 +53,8 @@ def test_first_line_names_the_server_that_is_down(rig):
     with second.stopped():
         daemon = rig.daemon(**QUICK_START)
         daemon.wait_log("target pdns-2: down")
-        eventually(lambda: "pdns-1: checking" in daemon.ctl(status=1), True)
+        daemon.verify()
+        assert "checking" not in daemon.ctl(status=1)
         assert daemon.ctl(status=1).startswith("ddns-mux is degraded: pdns-2: ")
 
 
@@ -90,6 +91,22 @@ def test_outage_at_a_large_site_is_explained_at_once(rig, tmp_path, fault):
     daemon.ctl("enable", server.name)
     for zone in zones:
         rig.converge(zone=zone)
+
+
+def test_start_in_an_outage_gives_one_reason(rig):
+    """Without a state_dir, the source loses its right in all 52 zones."""
+    more = [f"{n}.10.in-addr.arpa." for n in range(50)]
+    rig.zones += tuple(more)
+    daemon, _, server = rig.quick_start("knot", "knot",
+                                        sync_zones=STATUS_ZONES + more)
+    daemon.stop()
+    server.stop()
+    daemon = rig.restart(daemon)
+    daemon.verify()
+    text = daemon.ctl(status=1)
+    assert re.findall(r"(?m)^reason +(\S+)", text) == [f"{server.name}:"]
+    assert "its edits are not being copied" in text
+    assert len(text.splitlines()) < 24
 
 
 def test_servers_that_fail_every_update_are_critical(rig):
