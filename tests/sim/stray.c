@@ -359,7 +359,8 @@ lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
 	if (!daemon_names(d, s->index, zone))
 		return is_edited && (lacks_digest(d, s, zone, name) ||
 					is_change_ambiguous(d, s, zone, name));
-	/* The source has missed a lease, or any update if it has no right. */
+	/* The source has missed a lease, which may have ended if it has no
+	 * right. */
 	if (targets_is_empty(find_leased(zone, name)) &&
 	    s->zones[zone].has_right)
 		return false;
