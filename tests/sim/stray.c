@@ -282,6 +282,23 @@ is_edited_since(const struct events *at, uint64_t since_us)
 	return false;
 }
 
+/* Returns true if a target's copy of a name has changed since a time, or if two
+ * other copies have, which can renew the summary without it. */
+static bool
+may_differ_from_summary(const struct events *at, const struct server *s,
+    uint64_t since_us)
+{
+	target_set changed = TARGETS_EMPTY;
+	size_t i;
+
+	for (i = 0; i < SERVERS; i++) {
+		if (at->summary_written_us[i] > since_us ||
+		    at->edited_us[i] > since_us)
+			targets_add(&changed, i);
+	}
+	return targets_contain(changed, s->index) || targets_count(changed) > 1;
+}
+
 /* Returns true if a mux may have no digest that shows a target's copy of a name
  * to be unchanged: it has lost its baseline, and the summary does not match. */
 static bool
@@ -294,11 +311,8 @@ lacks_digest(const struct daemon *d, const struct server *s, unsigned zone,
 	if (d->changed_us <= events[zone][name].equal_us[d->index])
 		return false;
 	for (other = 0; other < NAMES; other++) {
-		const struct events *at = &events[zone][other];
-
 		if (share_group(zone, name, other) &&
-		    (at->summary_written_us[s->index] > since_us ||
-			at->edited_us[s->index] > since_us))
+		    may_differ_from_summary(&events[zone][other], s, since_us))
 			return true;
 	}
 	return since_us == 0 || d->forgot_us > since_us ||
