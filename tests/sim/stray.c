@@ -373,14 +373,9 @@ lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
 	if (!daemon_names(d, s->index, zone))
 		return is_edited && (lacks_digest(d, s, zone, name) ||
 					is_change_ambiguous(d, s, zone, name));
-	/* The source has missed a lease, which may have ended if it has no
-	 * right. */
-	if (targets_is_empty(find_leased(zone, name)) &&
-	    s->zones[zone].has_right)
-		return false;
-	return is_behind(s, zone, name) &&
-	       (at->edited_us[s->index] > equal_us ||
-		   lacks_digest(d, s, zone, name));
+	/* The source has missed a lease. */
+	return !targets_is_empty(find_leased(zone, name)) &&
+	       is_behind(s, zone, name) && lacks_digest(d, s, zone, name);
 }
 
 /* Judges a pin on a source that is a joining copy. */
@@ -412,6 +407,10 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 		return is_source ? judge_old_source(s, zone) : VERDICT_BROKEN;
 	if (at->edited_us[s->index] > equal_us &&
 	    (!is_source || !targets_is_empty(leased)))
+		return VERDICT_KEPT;
+	/* Without the right, an edit is a conflict anyway. */
+	if (is_source && !s->zones[zone].has_right &&
+	    is_edited_since(at, equal_us))
 		return VERDICT_KEPT;
 	/* A restore can bring back what an edit on that target had deleted. */
 	if (is_damaged && at->was_stray)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """A pass removes a record only on evidence that the source has deleted it
 (doc/design/SYNC.md 2, rules 6 and 7). The settings are those of "init"."""
+import contextlib
 import re
 import shlex
 
@@ -181,25 +182,44 @@ def test_loss_of_new_names_stops_the_rest_of_the_accident(rig, start_init,
         wait_conflicts(rig.restart(daemon), other, len(names) + 1)
 
 
-@pytest.mark.parametrize("has_ended", [False, True], ids=["lasts", "ended"])
-@pytest.mark.parametrize("was_leased", [False, True], ids=["new", "static"])
-def test_lease_replaces_no_edit_in_conflict(rig, was_leased, has_ended):
+@pytest.mark.parametrize("is_other_down", [False, True], ids=["up", "down"])
+@pytest.mark.parametrize("before, updates", [
+    ([], [claim("printer", "guest")]),
+    ([], [claim("printer", "guest"), release("printer", "guest")]),
+    ([], [additions(["printer"], "192.0.2.10")]),
+    ([claim("printer", "guest")], [renew("printer", "guest")])],
+    ids=["lease", "ended", "added", "static"])
+def test_update_replaces_no_edit_in_conflict(rig, before, updates,
+                                             is_other_down):
     """There is no state_dir, so the start makes the edit a conflict."""
-    daemon, source, _ = rig.quick_start("pdns", "pdns")
-    if was_leased:
-        daemon.update(*claim("printer", "guest"))
-        daemon.wait()
+    daemon, source, other = rig.quick_start("pdns", "pdns")
+    for lines in before:
+        daemon.update(*lines)
+    daemon.wait()
     daemon.stop()
     rig.edit(source, "delete printer", PRINTER)
-    daemon = rig.restart(daemon)
+    with other.stopped() if is_other_down else contextlib.nullcontext():
+        daemon = rig.restart(daemon)
+        daemon.verify()
     wait_conflicts(daemon, source, 1)
+    daemon.verify()
     with source.stopped():
-        request = renew if was_leased else claim
-        assert daemon.send(*request("printer", "guest")) == "NOERROR"
-        if has_ended:
-            assert daemon.send(*release("printer", "guest")) == "NOERROR"
+        for lines in updates:
+            assert daemon.send(*lines) == "NOERROR"
     wait_conflicts(daemon, source, 1)
     keep_records_of(rig, daemon, source)
+
+
+def test_older_dump_on_the_source_needs_no_operator(rig, start_init):
+    """A reload has discarded the baseline, and the dump has no right."""
+    daemon, source, _ = start_init("bind", "pdns")
+    text = daemon.ctl("dump", FORWARD)
+    daemon.update("delete mail", "delete www A", "add www 60 A 192.0.2.1")
+    daemon.wait()
+    with source.stopped():
+        daemon.reload()
+        source.restore({source.dir / f"{FORWARD}zone": text.encode()})
+    rig.converge(daemon)
 
 
 # Edits of the source that need no operator
@@ -266,6 +286,20 @@ def test_edit_after_an_update_in_an_outage_is_copied(rig, start_init):
 
 
 # The advice of the status
+
+
+def test_record_keeps_both_sides_of_a_first_start(rig):
+    """doc/EVERYDAY.md 4. One name differs, and the source alone has another."""
+    own = "nas A 192.0.2.8\n"
+    source = rig.add("pdns", STATIC + own)
+    rig.add("bind", STATIC.replace("192.0.2.25", "192.0.2.26"))
+    daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name,
+                        **with_record_key())
+    wait_conflicts(daemon, source, 2)
+    for name, address in ("mail", "192.0.2.26"), ("nas", "192.0.2.8"):
+        daemon.ctl("record", "add", f"{name}.{FORWARD}", "3600", "A", address)
+        rig.control.edit(f"add {name} 3600 A {address}")
+    rig.wait_and_compare(daemon)
 
 
 @pytest.mark.parametrize("owners", [[0, 1], [0, 0, 2], [1, 1, 1, 2]], ids=str)
