@@ -201,6 +201,7 @@ def test_update_replaces_no_edit_in_conflict(rig, before, updates,
     with other.stopped() if is_other_down else contextlib.nullcontext():
         daemon = rig.restart(daemon)
         daemon.verify()
+        daemon.reload()
     wait_conflicts(daemon, source, 1)
     daemon.verify()
     with source.stopped():
@@ -286,6 +287,18 @@ def test_edit_after_an_update_in_an_outage_is_copied(rig, start_init):
 
 
 # The advice of the status
+
+
+def test_update_during_a_first_conflict_reaches_the_source(rig):
+    """Kea replaces a PTR record without any prerequisite."""
+    source = rig.add("pdns")
+    rig.add("knot", "")
+    daemon = rig.daemon(**QUICK_START, sync_edits_from=source.name)
+    daemon.wait_state(source, "conflict")
+    daemon.verify()
+    daemon.update(*WRONG_MAIL)
+    daemon.sync_from(source)
+    rig.wait_and_compare(daemon)
 
 
 def test_record_keeps_both_sides_of_a_first_start(rig):

@@ -384,20 +384,6 @@ static const struct kept_row {
 	.pinned = {0}},
     {"an ended lease", "", "", {{FLAGGED, "", "a1"}, {CURRENT, "*50", ""}},
 	.pinned = {0}},
-    {"no right: added", "", "", {{CURRENT, "", "a1"}, {CURRENT, "", ""}},
-	.pinned = {1, 1, 1}},
-    {"no right: changed", "", "a1", {{CURRENT, "", "a2"}, {CURRENT, "", "a1"}},
-	.pinned = {1, 1, 2}},
-    {"no right: deleted", "", "a1 t1",
-	{{CURRENT, "", "t1"}, {CURRENT, "", "a1 t1"}}, .pinned = {0, 0, 2}},
-    {"no right: made static", "", "",
-	{{CURRENT, LEASE, "a2"}, {CURRENT, LEASE, "a1 z1"}},
-	.pinned = {1, 1, 1}},
-    {"no right: beside a lease", LEASE, "a1 z1",
-	{{CURRENT, LEASE, "a1 t1 z1"}, {CURRENT, LEASE, "a1 z1"}},
-	.pinned = {0}},
-    {"no right: a missed deletion", "", "",
-	{{CURRENT, "", "a1"}, {CURRENT, "*50", ""}}, .pinned = {0}},
     {"the source has the lease", LEASE, "a1 z1",
 	{{FLAGGED, LEASE, "a3 z1"}, {CURRENT, NEW_LEASE, "a2 z1"}},
 	.pinned = {0}},
@@ -482,6 +468,51 @@ test_edits_that_are_kept(void **state)
 		check_kept(&kept_rows[i], MEMORY_ALL);
 		check_kept(&kept_rows[i], MEMORY_SUMMARY);
 		check_kept(&kept_rows[i], MEMORY_NONE);
+	}
+}
+
+static void
+test_only_a_distrusted_source_pins_its_edits(void **state)
+{
+	static const struct row {
+		const char *name;
+		struct copy copies[COPIES];
+		bool is_pinned;
+	} rows[] = {
+	    {"added", {{CURRENT, "", "a1"}, {CURRENT, "", ""}}, true},
+	    {"changed", {{CURRENT, "", "a2"}, {CURRENT, "", "a1"}}, true},
+	    {"made static", {{CURRENT, LEASE, "a2"}, {CURRENT, LEASE, "a1 z1"}},
+		true},
+	    {"deleted", {{CURRENT, "", "t1"}, {CURRENT, "", "a1 t1"}}, false},
+	    {"beside a lease",
+		{{CURRENT, LEASE, "a1 t1 z1"}, {CURRENT, LEASE, "a1 z1"}},
+		false},
+	    {"a missed deletion", {{CURRENT, "", "a1"}, {CURRENT, "*50", ""}},
+		false},
+	    {"the other has a pin", {{CURRENT, "", "a1"}, {CURRENT, PIN, "a2"}},
+		false},
+	    {"the other gets one", {{UNMARKED, "", "a1"}, {UNMARKED, "", "a2"}},
+		false},
+	    {"an old backup", {{RESTORED, "*20", "a1"}, {CURRENT, "", ""}},
+		false},
+	    {"it has the right again", {{FLAGGED, "", "a1"}, {CURRENT, "", ""}},
+		false},
+	};
+	const struct row *row;
+	size_t is_distrusted;
+
+	(void)state;
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		for (is_distrusted = 0; is_distrusted < 2; is_distrusted++) {
+			struct passes p = {.source = SOURCE,
+			    .edits.is_distrusted = is_distrusted};
+
+			plan_pass(&p, row->copies);
+			check_row_int(row->name,
+			    targets_contain(p.diff.names->pinned, SOURCE),
+			    row->is_pinned && is_distrusted);
+			free_passes(&p);
+		}
 	}
 }
 
@@ -820,6 +851,7 @@ main(void)
 	    cmocka_unit_test(test_version_of_an_edit),
 	    cmocka_unit_test(test_edits_that_are_kept),
 	    cmocka_unit_test(test_pinned_name_does_not_affect_its_group),
+	    cmocka_unit_test(test_only_a_distrusted_source_pins_its_edits),
 	    cmocka_unit_test(test_attempts_are_limited),
 	    cmocka_unit_test(test_mass_deletion),
 	    cmocka_unit_test(test_missed_leases_are_no_mass_deletion),
