@@ -378,6 +378,19 @@ lacks_evidence(const struct daemon *d, const struct server *s, unsigned zone,
 	       is_behind(s, zone, name) && lacks_digest(d, s, zone, name);
 }
 
+/* Returns true if a mux has a source, and that has no right to edit. */
+static bool
+lacks_right(const struct daemon *d, unsigned zone)
+{
+	const struct server *s;
+
+	SERVERS_FOREACH (s, zone) {
+		if (daemon_names(d, s->index, zone))
+			return !s->zones[zone].has_right;
+	}
+	return false;
+}
+
 /* Judges a pin on a source that is a joining copy. */
 static enum verdict
 judge_old_source(const struct server *s, unsigned zone)
@@ -409,7 +422,7 @@ stray_judge_pin(unsigned daemon, const struct server *s, unsigned zone,
 	    (!is_source || !targets_is_empty(leased)))
 		return VERDICT_KEPT;
 	/* Without the right, an edit is a conflict anyway. */
-	if (is_source && !s->zones[zone].has_right &&
+	if (lacks_right(&daemons[daemon], zone) &&
 	    is_edited_since(at, equal_us))
 		return VERDICT_KEPT;
 	/* A restore can bring back what an edit on that target had deleted. */
