@@ -293,9 +293,14 @@ def resolve_as_advised(rig, daemon, source, production):
     daemon.wait_state(production, "conflict")
     daemon.verify()
     assert data(production) == data(rig.control)
-    advised = re.findall(r"ddns-muxctl sync \S+ --from ([\w-]+)",
-                         daemon.status(production)["reason"])
-    assert sorted(advised) == sorted([source.name, production.name])
+    reason = daemon.status(production)["reason"]
+    expected = [source.name, production.name]
+    # The command that keeps the reason's example of a name comes first.
+    example = re.search(rf"(\S+\.)?{FORWARD}", reason)[0]
+    if not any(line.startswith(f"{example} ") for line in data(source)):
+        expected.reverse()
+    assert re.findall(r"ddns-muxctl sync \S+ --from ([\w-]+)",
+                      reason) == expected
     daemon.sync_from(production)
     rig.wait_and_compare(daemon)
     rig.edit(source, "delete h7")

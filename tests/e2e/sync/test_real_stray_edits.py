@@ -231,12 +231,12 @@ def test_damaged_cache_is_replaced(rig, start_init, tmp_path, damage):
 
 
 def test_full_disk_keeps_the_previous_cache(rig, start_init, tmp_path):
-    daemon, source, other = start_init("pdns", "pdns")
+    daemon, source, _ = start_init("pdns", "pdns")
     path = tmp_path / "summaries"
     before = path.read_text()
     _, hard = resource.getrlimit(resource.RLIMIT_FSIZE)
     resource.prlimit(daemon.pid, resource.RLIMIT_FSIZE, (100, hard))
-    rig.edit(source, "delete mail A")
+    rig.edit(source, "add mail 60 TXT new")
     daemon.update(*claim("pc", "one"))
     rig.wait_and_compare(daemon)
     daemon.wait_log("state_dir.*summaries")
@@ -245,8 +245,9 @@ def test_full_disk_keeps_the_previous_cache(rig, start_init, tmp_path):
     resource.prlimit(daemon.pid, resource.RLIMIT_FSIZE, (hard, hard))
     eventually(lambda: path.read_text() != before, True)
     daemon.kill()
-    other.edit("add mail 60 A 192.0.2.1")
-    assert_conflict(rig.restart(daemon), other)
+    # Only the new file shows that this record is not a stray one.
+    rig.edit(source, "delete mail TXT")
+    rig.wait_and_compare(rig.restart(daemon))
 
 
 # The format summaries1, for a zone that has only MAIL.
