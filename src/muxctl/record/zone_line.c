@@ -164,21 +164,22 @@ static bool
 add_with_ldns(struct sbuf *out, const struct rr *rr)
 {
 	ldns_buffer *buffer = ldns_buffer_new(BUFFER_SIZE);
-	char *type = ldns_rr_type2str((ldns_rr_type)rr->type), *data = NULL;
-	char owner[NAME_TEXT_MAX];
+	char owner[NAME_TEXT_MAX], *text = NULL;
 	bool is_ok;
 
-	if (buffer != NULL && format_fields(rr, buffer))
-		data = ldns_buffer2str(buffer);
-	if (data != NULL &&
+	if (buffer != NULL &&
+	    ldns_rr_type2buffer_str(buffer, (ldns_rr_type)rr->type) ==
+		LDNS_STATUS_OK &&
+	    format_fields(rr, buffer) &&
+	    ldns_buffer_printf(buffer, "%c", '\0') != -1)
+		text = (char *)ldns_buffer_begin(buffer);
+	if (text != NULL &&
 	    zone_line_field(rr->type, SIZE_MAX) == FIELD_SVC_PARAMS)
-		rename_dohpath(data);
-	is_ok = type != NULL && data != NULL && reads_back(rr, data + 1);
+		rename_dohpath(text);
+	is_ok = text != NULL && reads_back(rr, text + strcspn(text, " ") + 1);
 	if (is_ok)
-		sbuf_addf(out, "%s %u IN %s%s", name_text(&rr->owner, owner),
-		    (unsigned)rr->ttl, type, data);
-	free(data);
-	free(type);
+		sbuf_addf(out, "%s %u IN %s", name_text(&rr->owner, owner),
+		    (unsigned)rr->ttl, text);
 	ldns_buffer_free(buffer);
 	return is_ok;
 }
