@@ -1,15 +1,20 @@
 /* SPDX-License-Identifier: ISC */
-#include "muxctl/common/invocation.h"
+/* "ddns-muxctl leases" in a build without Jansson. */
+#include "muxctl/common/cmd.h"
 
 #include "muxctl/common/ctl_client.h"
 
-#define LEASES_FAILED 2
+const char *
+cmd_leases_check(const struct invocation *invocation)
+{
+	(void)invocation;
+	return NULL;
+}
 
 int
 cmd_leases(const struct invocation *invocation)
 {
-	(void)ctl_client_fail(invocation->command,
+	return ctl_client_fail(invocation->command,
 	    "built without the library Jansson; install it, and build "
 	    "ddns-muxctl again");
-	return LEASES_FAILED;
 }

@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "muxctl/setup/cmd_genkey.h"
+#include "muxctl/setup/new_key.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -42,7 +42,7 @@ find_algorithm(const char *text)
 }
 
 bool
-cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX])
+new_key_parse_name(const char *text, char out[NAME_TEXT_MAX])
 {
 	struct name name;
 
@@ -56,7 +56,7 @@ cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX])
 }
 
 bool
-cmd_genkey_write(int fd, const char *name, const char *algorithm)
+new_key_write(int fd, const char *name, const char *algorithm)
 {
 	const struct algorithm *alg = find_algorithm(algorithm);
 	struct {
@@ -85,10 +85,10 @@ cmd_genkey_write(int fd, const char *name, const char *algorithm)
 }
 
 bool
-cmd_genkey_parse_arguments(const char *name, const char *algorithm,
+new_key_parse_arguments(const char *name, const char *algorithm,
     char parsed[NAME_TEXT_MAX])
 {
-	if (!cmd_genkey_parse_name(name, parsed)) {
+	if (!new_key_parse_name(name, parsed)) {
 		fprintf(stderr,
 		    "ddns-muxctl: invalid key name \"%s\": it must be a domain "
 		    "name of letters, digits, \".\", \"_\" and \"-\"\n",

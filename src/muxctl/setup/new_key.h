@@ -1,7 +1,7 @@
 /* SPDX-License-Identifier: ISC */
-/* "ddns-muxctl genkey": generates a TSIG key. Threads: one. */
-#ifndef MUXCTL_SETUP_CMD_GENKEY_H
-#define MUXCTL_SETUP_CMD_GENKEY_H
+/* Generates a TSIG key, for init and genkey. Threads: one. */
+#ifndef MUXCTL_SETUP_NEW_KEY_H
+#define MUXCTL_SETUP_NEW_KEY_H
 
 #include <stdbool.h>
 
@@ -12,13 +12,13 @@
  * PowerDNS requires. Returns false if the name is invalid, is the root, begins
  * with "-", or would need quoting in a shell or a file name.
  */
-bool cmd_genkey_parse_name(const char *text, char out[NAME_TEXT_MAX]);
-/* Like cmd_genkey_parse_name(), but also checks the algorithm, which may be
+bool new_key_parse_name(const char *text, char out[NAME_TEXT_MAX]);
+/* Like new_key_parse_name(), but also checks the algorithm, which may be
  * NULL. Prints an error and returns false if either is invalid. */
-bool cmd_genkey_parse_arguments(const char *name, const char *algorithm,
+bool new_key_parse_arguments(const char *name, const char *algorithm,
     char parsed[NAME_TEXT_MAX]);
 /* Writes a key file with a new key to fd. The arguments must be valid; a NULL
  * algorithm selects hmac-sha256. Returns false and sets errno on failure. */
-bool cmd_genkey_write(int fd, const char *name, const char *algorithm);
+bool new_key_write(int fd, const char *name, const char *algorithm);
 
 #endif
