@@ -136,35 +136,45 @@ conf_list_zones(const struct conf *conf, struct zone_set *zones)
 	return true;
 }
 
-bool
-conf_is_record_key(const struct conf_client *key)
-{
-	static const struct name name = {
-	    sizeof(CONF_RECORD_KEY) + 1, "\013" CONF_RECORD_KEY};
+static const struct name record_key_name = {
+    sizeof(CONF_RECORD_KEY) + 1, "\013" CONF_RECORD_KEY};
 
-	return name_eq(&key->tsig.name, &name);
+const struct conf_client *
+conf_find_record_key(const struct conf *conf)
+{
+	return conf_find_client(conf, &record_key_name);
+}
+
+const struct conf_client *
+conf_next_ordinary_key(const struct conf *conf, const struct name *zone,
+    const struct conf_client *last)
+{
+	size_t i = last != NULL ? (size_t)(last - conf->clients) + 1 : 0;
+
+	for (; i < conf->nclients; i++) {
+		const struct conf_client *key = &conf->clients[i];
+
+		if (!name_eq(&key->tsig.name, &record_key_name) &&
+		    (zone == NULL || zone_set_covers(&key->zones, zone)))
+			return key;
+	}
+	return NULL;
 }
 
 bool
 conf_has_competing_keys(const struct conf *conf)
 {
-	if (conf->nclients != 2)
-		return conf->nclients > 2;
-	return !conf_is_record_key(&conf->clients[0]) &&
-	       !conf_is_record_key(&conf->clients[1]);
+	const struct conf_client *first =
+	    conf_next_ordinary_key(conf, NULL, NULL);
+
+	return first != NULL &&
+	       conf_next_ordinary_key(conf, NULL, first) != NULL;
 }
 
 bool
 conf_is_updatable(const struct conf *conf, const struct name *zone)
 {
-	size_t i;
-
-	for (i = 0; i < conf->nclients; i++) {
-		if (!conf_is_record_key(&conf->clients[i]) &&
-		    zone_set_covers(&conf->clients[i].zones, zone))
-			return true;
-	}
-	return false;
+	return conf_next_ordinary_key(conf, zone, NULL) != NULL;
 }
 
 bool
@@ -203,16 +213,13 @@ has_unsynced_zone(const struct conf *conf, const struct zone_set *zones)
 bool
 conf_has_unsynced_zones(const struct conf *conf)
 {
+	const struct conf_client *key;
 	size_t i;
 
-	for (i = 0; i < conf->nclients; i++) {
-		const struct zone_set *zones = &conf->clients[i].zones;
-
-		if (conf_is_record_key(&conf->clients[i]))
-			continue;
-		if (zones->count == 0)
-			return true; /* it may update every zone */
-		if (has_unsynced_zone(conf, zones))
+	ORDINARY_KEYS_FOREACH (key, conf, NULL) {
+		/* Without "zones", it may update every zone. */
+		if (key->zones.count == 0 ||
+		    has_unsynced_zone(conf, &key->zones))
 			return true;
 	}
 	for (i = 0; i < conf->ntargets; i++) {

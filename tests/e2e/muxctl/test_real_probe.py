@@ -469,6 +469,7 @@ DHCP_ONLY = "grant mux subdomain dhcp.{zone} A DHCID;"
     ("grant mux zonesub AAAA DHCID;", KEA, 0, OK + "$"),
     ("grant mux zonesub AAAA DHCID;", {"types": ["A", "DHCID"]}, 1, ".* A are"),
     ("grant mux zonesub DHCID;", KEA, 1, "updates of .* A are refused"),
+    ("grant mux zonesub TXT DHCID;", {}, 0, "OK: .*warning: .* A are refused"),
     ("grant other zonesub ANY;", {**KEA, "names": "*.org"}, 1, "updates of"),
     (DHCP_ONLY, {**KEA, "names": [f"*.dhcp.{FORWARD}", f"*.wifi.{FORWARD}"]},
      1, "updates of .*wifi"),
@@ -487,6 +488,16 @@ def test_probe_tests_the_grants_of_bind_without_sync(rig, grant, settings,
     with rig.unchanged(lambda one: one.axfr()):
         assert re.match(expected, daemon.ctl("probe", server.name, FORWARD,
                                              status=status))
+
+
+def test_probe_takes_the_same_key_for_keas_as_leases_does(rig):
+    """The key for certificates is sorted first, and is no key for leases."""
+    server = rig.add("bind")
+    reconfigure(server, "allow-update {{ {keys} }}",
+                "update-policy {{ grant mux zonesub TXT; }}")
+    daemon = rig.daemon(sync_zones=[], keys=[
+        random_key("a.").config(types="TXT"), CLIENT_KEY.config()])
+    assert "DHCID are refused" in daemon.ctl("probe", server.name, FORWARD)
 
 
 @pytest.mark.parametrize("synced", [[], [REVERSE4]], ids=["plain", "synced"])
