@@ -28,8 +28,8 @@ const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
  */
 bool type_from_text(const char *text, uint16_t *type);
 
-/* Appends well-formed RDATA in zone file format; opaque types use the generic
- * format (RFC 3597 5). That takes at most RDATA_TEXT_MAX bytes. */
+/* Appends well-formed RDATA in zone file format; opaque types and TYPE_ANY use
+ * the generic format (RFC 3597 5). That takes at most RDATA_TEXT_MAX bytes. */
 void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
 
 #define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)

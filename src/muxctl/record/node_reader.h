@@ -8,7 +8,7 @@
 #ifndef MUXCTL_RECORD_NODE_READER_H
 #define MUXCTL_RECORD_NODE_READER_H
 
-#include "muxctl/record/change.h"
+#include "muxctl/model/change.h"
 #include "sync/io/session.h"
 
 /* The caller sets the first three fields. */

@@ -2,7 +2,7 @@
 /* Applies the updates of "ddns-muxctl record" to a model of RFC 2136, and
  * compares the result with the plan, from which the command prints its lines.
  */
-#include "muxctl/record/change.h"
+#include "muxctl/model/change.h"
 
 #include "check.h"
 

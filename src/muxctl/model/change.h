@@ -3,8 +3,8 @@
  * One change of "ddns-muxctl record": whether servers would apply it, what it
  * does to each copy of its name, and its UPDATE (RFC 2136). No I/O.
  */
-#ifndef MUXCTL_RECORD_CHANGE_H
-#define MUXCTL_RECORD_CHANGE_H
+#ifndef MUXCTL_MODEL_CHANGE_H
+#define MUXCTL_MODEL_CHANGE_H
 
 #include "lib/dns/builder.h"
 #include "muxctl/model/node.h"

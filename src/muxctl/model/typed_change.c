@@ -1,5 +1,5 @@
 /* SPDX-License-Identifier: ISC */
-#include "muxctl/record/typed_change.h"
+#include "muxctl/model/typed_change.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -22,13 +22,13 @@
 struct parser {
 	struct change *change;
 	struct sbuf *error;
-	const char *at; /* in "typed" */
+	const char *at; /* in the joined arguments */
 	int depth; /* of parentheses */
 	bool has_line_ended;
 	bool has_quotes; /* the strings of the data are as in a zone file */
 	size_t nhex_digits;
 	struct sbuf data; /* for ldns */
-	char typed[TEXT_SIZE], word[TEXT_SIZE], data_buf[TEXT_SIZE];
+	char *word; /* TEXT_SIZE bytes */
 };
 
 static bool
@@ -112,18 +112,16 @@ read_word(struct parser *parser)
 }
 
 /* Parses parser->word. A name with its final dot may come from our own output,
- * which escapes fewer characters than typed_name_parse() requires. */
+ * so it may have any ASCII characters, and even look like an address. */
 static bool
 parse_name(const struct parser *parser, struct name *name)
 {
 	const char *word = parser->word;
 	enum typed_name_error error = typed_name_parse(word, TYPED_OWNER, name);
-	bool is_punctuation = error == TYPED_CHARACTER || error == TYPED_LIST ||
-			      error == TYPED_PARTIAL_WILDCARD;
 	char advice[TYPED_NAME_ADVICE_MAX];
 
-	if (is_punctuation && word[strlen(word) - 1] == '.' &&
-	    name_from_text(word, name))
+	if (error != TYPED_NOT_ASCII && name_from_text(word, name) &&
+	    word[strlen(word) - 1] == '.')
 		error = TYPED_OK;
 	if (error == TYPED_NETWORK)
 		return fail_word(parser, "name", "give a name, not an address");
@@ -170,6 +168,9 @@ add_name(struct parser *parser)
 		return false;
 	if (is_short && zone->len > 0 && reverse_is_zone(zone))
 		return fail_word(parser, "name", "give the host's full name");
+	/* ldns would store the root instead. */
+	if (!is_apex && memcmp(name.data, "\1@", 2) == 0)
+		return fail_word(parser, "name", "\"@\" must stand alone");
 	/* Keep the case in which it was typed. */
 	if (!is_apex && name_from_text(parser->word, &name))
 		sbuf_add(&parser->data, name_text(&name, text));
@@ -358,7 +359,6 @@ parse_data(struct parser *parser)
 {
 	bool is_generic = skip_generic(parser);
 
-	sbuf_init(&parser->data, parser->data_buf, sizeof(parser->data_buf));
 	if (!(is_generic ? add_generic(parser) : add_fields(parser)))
 		return false;
 	if (parser->data.len == 0)
@@ -440,19 +440,16 @@ parse_change(struct parser *parser)
 }
 
 static bool
-join_arguments(struct parser *parser, char *const *arguments)
+join_arguments(const struct parser *parser, char *const *arguments,
+    struct sbuf *typed)
 {
-	struct sbuf typed;
-
-	sbuf_init(&typed, parser->typed, sizeof(parser->typed));
 	for (; *arguments != NULL; arguments++) {
 		if (strpbrk(*arguments, BOUNDARY) != NULL)
 			return fail(parser,
 			    "there is a control character; write it as \\031");
-		sbuf_addf(&typed, "%s" BOUNDARY, *arguments);
+		sbuf_addf(typed, "%s" BOUNDARY, *arguments);
 	}
-	parser->at = parser->typed;
-	return !typed.truncated ||
+	return !typed->truncated ||
 	       fail(parser, "the record is too long; give at most 65000 bytes");
 }
 
@@ -460,16 +457,28 @@ bool
 typed_change_parse(char *const *arguments, struct change *change,
     struct sbuf *error)
 {
-	struct parser *parser = calloc(1, sizeof(*parser));
-	bool is_ok;
+	static char typed[TEXT_SIZE], word[TEXT_SIZE], data[TEXT_SIZE];
+	struct parser parser = {
+	    .change = change, .error = error, .at = typed, .word = word};
+	struct sbuf joined;
 
-	if (parser == NULL) {
-		sbuf_add(error, "out of memory");
-		return false;
-	}
-	parser->change = change;
-	parser->error = error;
-	is_ok = join_arguments(parser, arguments) && parse_change(parser);
-	free(parser);
-	return is_ok;
+	sbuf_init(&joined, typed, sizeof(typed));
+	sbuf_init(&parser.data, data, sizeof(data));
+	return join_arguments(&parser, arguments, &joined) &&
+	       parse_change(&parser);
+}
+
+bool
+typed_change_reads_back(char *line, const struct rr *rr)
+{
+	static struct change change = {.verb = CHANGE_ADD};
+	size_t len = rr->rdata.end - rr->rdata.pos;
+	char *const arguments[] = {line, NULL};
+	struct sbuf error;
+	char unused[1];
+
+	sbuf_init(&error, unused, sizeof(unused));
+	return typed_change_parse(arguments, &change, &error) &&
+	       change.rr.rdata.end == len &&
+	       memcmp(change.data, rr->rdata.base + rr->rdata.pos, len) == 0;
 }

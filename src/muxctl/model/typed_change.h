@@ -4,13 +4,13 @@
  * or several (ddns-muxctl(8)). ldns parses the data. It would wrap a number
  * around or end a text at a semicolon, and does not know that a shell has
  * removed the quotes, so this file first checks and completes each word.
- * No I/O, but allocates.
+ * No I/O, but allocates. Threads: one.
  */
-#ifndef MUXCTL_RECORD_TYPED_CHANGE_H
-#define MUXCTL_RECORD_TYPED_CHANGE_H
+#ifndef MUXCTL_MODEL_TYPED_CHANGE_H
+#define MUXCTL_MODEL_TYPED_CHANGE_H
 
 #include "lib/base/sbuf.h"
-#include "muxctl/record/change.h"
+#include "muxctl/model/change.h"
 
 /*
  * Parses the arguments, which end with NULL, into a change whose verb is set.
@@ -19,5 +19,7 @@
  */
 bool typed_change_parse(char *const *arguments, struct change *change,
     struct sbuf *error);
+/* Returns whether "record add" reads a line as the uncompressed RDATA of rr. */
+bool typed_change_reads_back(char *line, const struct rr *rr);
 
 #endif
