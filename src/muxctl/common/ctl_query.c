@@ -79,6 +79,20 @@ ctl_query_zone(struct session *session, size_t target, const struct name *name,
 	return PLACE_NOWHERE;
 }
 
+void
+ctl_query_store(struct session *session, size_t target, const struct rr *rr,
+    struct node *node)
+{
+	struct node_record *record = node_add(node, rr);
+
+	if (record != NULL)
+		targets_add(&record->targets, target);
+	else
+		session_fail(session, target,
+		    "the name has a malformed record, or more than %d",
+		    NODE_RECORDS_MAX);
+}
+
 bool
 ctl_query_random_child(const struct name *name, struct name *child)
 {

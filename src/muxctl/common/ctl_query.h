@@ -4,6 +4,7 @@
 #ifndef MUXCTL_COMMON_CTL_QUERY_H
 #define MUXCTL_COMMON_CTL_QUERY_H
 
+#include "muxctl/model/node.h"
 #include "sync/io/session.h"
 
 /* Where a name is on a target. */
@@ -19,6 +20,9 @@ enum ctl_query_place {
  * Its len is 0 with PLACE_NOWHERE and PLACE_UNKNOWN. Changes no data. */
 enum ctl_query_place ctl_query_zone(struct session *session, size_t target,
     const struct name *name, struct name *zone);
+/* Adds a target's record to a node. Fails the target if node_add() does. */
+void ctl_query_store(struct session *session, size_t target,
+    const struct rr *rr, struct node *node);
 /* Sets *child to a random name below name. Only a wildcard or a DNAME answers
  * for it (RFC 4592 2.2.1). Returns false if it would be too long. No I/O. */
 bool ctl_query_random_child(const struct name *name, struct name *child);

@@ -189,7 +189,7 @@ run_round(void)
 		    t > 0 && pick(2) == 0 ? copies[0] : make_copy(is_apex);
 		(void)add_copy(&copies[t], t);
 	}
-	is_guarded = node_is_uniform(&node);
+	is_guarded = node_is_uniform(&node, node.copies);
 	change_choose_ttl(&change, &node, 0);
 	assert_true(change_plan(&change, &node));
 	if (change_check(&change) != NULL ||
