@@ -214,8 +214,7 @@ audit_bound_size(const struct audit *audit, struct rd records)
 	size_t common_len = measure_common(audit), size = 0, len;
 	struct rr rr;
 
-	while (rd_ok(&records) && !rd_at_end(&records)) {
-		rr_read(&records, &rr);
+	while (rr_read(&records, &rr)) {
 		len = common_len + bound_fields(audit, &rr);
 		size += LOG_LINE_OVERHEAD + start_len + len +
 			len / line_len_min * (LOG_LINE_OVERHEAD + break_len);

@@ -39,8 +39,7 @@ failure_describe(const struct request *req, struct problem *problem)
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		bool is_update = reader.pos >= req->msg.update_start;
 
-		rr_read(&reader, &rr);
-		if (!rd_ok(&reader) || rr.class != CLASS_IN ||
+		if (!rr_read(&reader, &rr) || rr.class != CLASS_IN ||
 		    !name_eq(&rr.owner, &problem->name))
 			continue;
 		if (rr.type == TYPE_DHCID)

@@ -42,17 +42,14 @@ bool
 query_rewrite_reveals_metadata(const struct conf *conf, const uint8_t *wire,
     size_t len)
 {
-	struct msg msg;
 	struct rr rr;
 	struct rd reader;
 
-	if (conf->sync_zones.count == 0 || msg_parse(wire, len, &msg) != MSG_OK)
+	if (conf->sync_zones.count == 0)
 		return false;
-	rd_init(&reader, wire, msg.authority_start);
-	reader.pos = msg.answer_start;
-	while (rd_ok(&reader) && !rd_at_end(&reader)) {
-		rr_read(&reader, &rr);
-		if (rd_ok(&reader) && conf_is_sync_metadata(conf, &rr.owner))
+	reader = msg_section(wire, len, MSG_ANSWER);
+	while (rr_read(&reader, &rr)) {
+		if (conf_is_sync_metadata(conf, &rr.owner))
 			return true;
 	}
 	return false;

@@ -43,7 +43,7 @@ find_next(const struct session *session, struct name name)
 	struct rr rr;
 
 	name_remove_label(&name);
-	if (!rr_next(&answers, &rr) && rr_next(&authority, &rr) &&
+	if (!rr_read(&answers, &rr) && rr_read(&authority, &rr) &&
 	    rr.type == TYPE_SOA && name_is_subdomain(&name, &rr.owner))
 		return rr.owner;
 	return name;
