@@ -86,7 +86,6 @@ static bool
 store_zone(struct zone_list *zones, const char *text)
 {
 	static struct name names[ZONE_OPTIONS_MAX];
-	const char *error = NULL;
 	struct name name;
 	size_t i;
 
@@ -97,13 +96,11 @@ store_zone(struct zone_list *zones, const char *text)
 			return true;
 	}
 	if (name_is_root(&name))
-		error = "invalid zone name; expected e.g. example.org";
-	else if (zones->count == ZONE_OPTIONS_MAX)
-		error = "too many zones; give at most 1024";
-	if (error != NULL) {
-		(void)ctl_client_fail(text, error);
-		return false;
-	}
+		return ctl_client_refuse(text,
+		    "invalid zone name; expected e.g. example.org");
+	if (zones->count == ZONE_OPTIONS_MAX)
+		return ctl_client_refuse(text,
+		    "too many zones; give at most 1024");
 	names[zones->count++] = name;
 	zones->names = names;
 	return true;
