@@ -22,6 +22,7 @@ struct node_reader {
 	/* Has the highest version of the change's type. Among equals, it is the
 	 * edit source. It may be TARGET_NONE. */
 	size_t newest;
+	struct node *node; /* that is being read */
 };
 
 /* Returns the innermost zone that contains name, and is synced or served by one
