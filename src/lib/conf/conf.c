@@ -191,6 +191,22 @@ conf_lists_zone(const struct conf *conf, const struct name *zone)
 }
 
 bool
+conf_lists_zone_below(const struct conf *conf, const struct name *domain)
+{
+	const struct zone_set *set;
+	size_t i, k;
+
+	for (i = 0; (set = configured_set(conf, i)) != NULL; i++) {
+		for (k = 0; k < set->count; k++) {
+			if (set->names[k].len > domain->len &&
+			    name_is_subdomain(&set->names[k], domain))
+				return true;
+		}
+	}
+	return false;
+}
+
+bool
 conf_is_synced(const struct conf *conf, const struct name *zone)
 {
 	const struct name *found = zone_set_find(&conf->sync_zones, zone);
