@@ -25,8 +25,7 @@ find_suffix(struct builder *builder, const uint8_t *suffix, size_t len)
 
 		if (*slot == 0)
 			return slot;
-		rd_init(&reader, builder->w.base, builder->w.pos);
-		reader.pos = *slot;
+		reader = rd_range(builder->w.base, *slot, builder->w.pos);
 		name_read(&reader, &name);
 		if (rd_ok(&reader) && name.len == len &&
 		    memcmp(name.data, suffix, len) == 0)

@@ -15,11 +15,9 @@
 bool
 tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *tsig)
 {
-	struct rd reader, *rdata;
+	struct rd reader = rd_range(wire, start, len), *rdata;
 	struct rr rr;
 
-	rd_init(&reader, wire, len);
-	reader.pos = start;
 	rr_read(&reader, &rr);
 	rdata = &rr.rdata;
 	name_read(rdata, &tsig->alg);

@@ -43,6 +43,14 @@ rd_init(struct rd *reader, const uint8_t *buf, size_t len)
 	reader->failed = false;
 }
 
+/* Returns a cursor for the octets of a message from offset start up to offset
+ * end, which is not below start. Names there can point to earlier octets. */
+static inline struct rd
+rd_range(const uint8_t *wire, size_t start, size_t end)
+{
+	return (struct rd){.base = wire, .pos = start, .end = end};
+}
+
 /* Returns whether all reads have succeeded. */
 static inline bool
 rd_ok(const struct rd *reader)

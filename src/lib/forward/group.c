@@ -6,21 +6,10 @@
 
 #include "lib/dns/builder.h"
 
-/* Returns a reader for the records between two offsets of a write. */
-static struct rd
-open_records(const struct request *write, size_t start, size_t end)
-{
-	struct rd reader;
-
-	rd_init(&reader, write->data, end);
-	reader.pos = start;
-	return reader;
-}
-
 static struct rd
 open_updates(const struct request *write)
 {
-	return open_records(write, write->msg.update_start, write->len);
+	return rd_range(write->data, write->msg.update_start, write->len);
 }
 
 /* Reads the next record of a message that the daemon has built. Returns false
@@ -38,7 +27,7 @@ next_record(struct rd *reader, struct rr *rr)
 void
 group_mark_write(struct request *write)
 {
-	struct rd reader = open_records(write, write->msg.prereq_start,
+	struct rd reader = rd_range(write->data, write->msg.prereq_start,
 	    write->msg.update_start);
 	struct rr guard;
 
@@ -122,7 +111,7 @@ is_related(const struct group *group, const struct name *name)
 static bool
 is_independent(const struct group *group, const struct request *write)
 {
-	struct rd reader = open_records(write, write->guard_end, write->len);
+	struct rd reader = rd_range(write->data, write->guard_end, write->len);
 	struct rr rr;
 
 	while (next_record(&reader, &rr)) {
@@ -149,7 +138,7 @@ is_independent(const struct group *group, const struct request *write)
 bool
 group_add(struct group *group, const struct request *write)
 {
-	struct rd reader = open_records(write, write->guard_end, write->len);
+	struct rd reader = rd_range(write->data, write->guard_end, write->len);
 	struct group_size size = group->size;
 	struct rr rr;
 
@@ -199,7 +188,7 @@ group_build(struct group *group)
 		    i == 0 ? member->msg.prereq_start : member->guard_end;
 
 		copy_records(&builder, MSG_PREREQ,
-		    open_records(member, start, member->msg.update_start));
+		    rd_range(member->data, start, member->msg.update_start));
 	}
 	for (i = 0; i < group->nmembers; i++)
 		copy_records(&builder, MSG_UPDATE,

@@ -143,8 +143,7 @@ xfr_in_handle_response(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 	if (transfer->nrecords == 0)
 		return fail(transfer, "response has no records");
 	transfer->steps_left = (unsigned)len * NAME_STEPS_PER_OCTET;
-	rd_init(&transfer->records, wire, len);
-	transfer->records.pos = msg.answer_start;
+	transfer->records = rd_range(wire, msg.answer_start, len);
 	transfer->records.steps_left = &transfer->steps_left;
 	return true;
 }

@@ -28,14 +28,13 @@ failure_find_cause(const struct request *req, enum rcode rcode)
 bool
 failure_describe(const struct request *req, struct problem *problem)
 {
+	struct rd reader = rd_range(req->data, req->msg.prereq_start,
+	    req->msg.additional_start);
 	struct rr rr;
-	struct rd reader;
 
 	if (!update_first_name(req->data, req->len, &req->msg, &problem->name))
 		return false;
 	problem->dhcid_type = PROBLEM_NO_DHCID;
-	rd_init(&reader, req->data, req->msg.additional_start);
-	reader.pos = req->msg.prereq_start;
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		bool is_update = reader.pos >= req->msg.update_start;
 

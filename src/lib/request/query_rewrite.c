@@ -82,8 +82,7 @@ query_rewrite_remove_foreign(const struct request *req, uint8_t *wire,
 
 	if (msg_parse(wire, len, &msg) != MSG_OK)
 		return len;
-	rd_init(&reader, wire, len);
-	reader.pos = msg.answer_start;
+	reader = rd_range(wire, msg.answer_start, len);
 	wr_init(&writer, wire, DNS_MSG_MAX);
 	for (section = MSG_ANSWER; section <= MSG_ADDITIONAL; section++) {
 		for (; kept[section] < msg.counts[section]; kept[section]++) {

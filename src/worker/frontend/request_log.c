@@ -89,8 +89,8 @@ request_log_problem(const struct conf *conf, const struct slot *slot,
 		sbuf_addf(&line, " address=%s",
 		    addr_host_text(&problem->address, addr));
 	if (counters_has(problem->cause, CAUSE_LOGS_RECORD)) {
-		rd_init(&reader, slot->req.data, slot->req.len);
-		reader.pos = slot->req.denied;
+		reader =
+		    rd_range(slot->req.data, slot->req.denied, slot->req.len);
 		rr_read(&reader, &rr);
 		add_name(&line, "name", &rr.owner);
 		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
@@ -249,7 +249,6 @@ begin_audit(struct frontend *frontend, const struct slot *slot,
 {
 	const struct request *req = &slot->req;
 	char addr[ADDR_TEXT_MAX];
-	struct rd records;
 
 	audit->client = client;
 	audit->key = &req->client->tsig.name;
@@ -260,9 +259,8 @@ begin_audit(struct frontend *frontend, const struct slot *slot,
 	    (unsigned long long)req->id);
 	snprintf(client, CLIENT_TEXT_MAX, "%s/%s",
 	    addr_text(&slot->origin.from, addr), req->is_tcp ? "tcp" : "udp");
-	rd_init(&records, req->data, req->msg.additional_start);
-	records.pos = req->msg.update_start;
-	return records;
+	return rd_range(req->data, req->msg.update_start,
+	    req->msg.additional_start);
 }
 
 enum counter
