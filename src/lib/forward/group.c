@@ -64,16 +64,6 @@ group_is_compatible(const struct request *one, const struct request *other)
 	return has_same_guard(one, other);
 }
 
-static enum group_operation
-classify_update(const struct rr *rr)
-{
-	if (rr->class == CLASS_IN)
-		return GROUP_ADD_RR;
-	if (rr->class == CLASS_NONE)
-		return GROUP_DELETE_RR;
-	return rr->type == TYPE_ANY ? GROUP_DELETE_NAME : GROUP_DELETE_RRSET;
-}
-
 void
 group_measure(const struct request *write, struct group_size *size)
 {
@@ -81,7 +71,7 @@ group_measure(const struct request *write, struct group_size *size)
 	struct rr rr;
 
 	while (next_record(&reader, &rr))
-		size->records[classify_update(&rr)]++;
+		size->records[update_classify(&rr)]++;
 }
 
 void

@@ -7,6 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/dns/rdata.h"
+#include "lib/dns/update.h"
 
 /* Ends a line that the next part continues. */
 #define MORE " more=yes"
@@ -109,15 +110,11 @@ add_data(struct writer *writer, const struct rr *rr)
 	} while (*c != '\0');
 }
 
-static const char *
-operation_text(const struct rr *rr)
-{
-	if (rr->class == CLASS_IN)
-		return "add";
-	if (rr->class == CLASS_NONE)
-		return "delete";
-	return rr->type == TYPE_ANY ? "delete-name" : "delete-rrset";
-}
+static const char *const operation_names[OPERATION_COUNT] = {
+    [OPERATION_ADD] = "add",
+    [OPERATION_DELETE_RR] = "delete",
+    [OPERATION_DELETE_RRSET] = "delete-rrset",
+    [OPERATION_DELETE_NAME] = "delete-name"};
 
 static void
 add_results(struct writer *writer)
@@ -151,7 +148,7 @@ audit_record(const struct audit *audit, size_t number, const struct rr *rr)
 	if (audit->key != NULL)
 		add_field(&writer, "key", name_text(audit->key, text));
 	add_field(&writer, "zone", name_text(audit->zone, text));
-	add_field(&writer, "op", operation_text(rr));
+	add_field(&writer, "op", operation_names[update_classify(rr)]);
 	/* A client cannot evade a search by changing the case. */
 	name_lower(&owner);
 	add_field(&writer, "name", name_text(&owner, text));

@@ -135,7 +135,10 @@ count_members(const struct group_limit *limit, char operation)
 static void
 test_each_operation_has_its_limit(void **state)
 {
-	const struct group_limit limit = {.max = {{5, 4, 3, 2}}};
+	const struct group_limit limit = {.max = {{[OPERATION_ADD] = 5,
+					      [OPERATION_DELETE_RRSET] = 4,
+					      [OPERATION_DELETE_NAME] = 3,
+					      [OPERATION_DELETE_RR] = 2}}};
 
 	(void)state;
 	assert_int_equal(count_members(&limit, '+'), 5);
