@@ -269,23 +269,22 @@ conf_zone_targets(const struct conf *conf, const struct name *zone)
 }
 
 bool
-conf_serves_zone(const struct conf *conf, const struct conf_target *target,
+conf_serves_zone(const struct conf *conf, size_t target,
     const struct name *zone)
 {
-	return targets_contain(conf_zone_targets(conf, zone),
-	    (size_t)(target - conf->targets));
+	return targets_contain(conf_zone_targets(conf, zone), target);
 }
 
 size_t
 conf_edit_source(const struct conf *conf, const struct name *zone)
 {
-	const struct conf_target *target;
 	size_t i;
 
 	for (i = 0; i < conf->nsync_edits_from; i++) {
-		target = conf_find_target(conf, conf->sync_edits_from[i]);
-		if (target != NULL && conf_serves_zone(conf, target, zone))
-			return (size_t)(target - conf->targets);
+		size_t t = conf_find_target(conf, conf->sync_edits_from[i]);
+
+		if (conf_serves_zone(conf, t, zone))
+			return t;
 	}
 	return TARGET_NONE;
 }
@@ -383,33 +382,33 @@ conf_find_client(const struct conf *conf, const struct name *name)
 	    sizeof(*conf->clients), compare_to_client);
 }
 
-const struct conf_target *
+size_t
 conf_find_target(const struct conf *conf, const char *name)
 {
 	size_t i;
 
 	for (i = 0; i < conf->ntargets; i++) {
 		if (strcasecmp(conf->targets[i].name, name) == 0)
-			return &conf->targets[i];
+			return i;
 	}
-	return NULL;
+	return TARGET_NONE;
 }
 
-const struct conf_target *
+size_t
 conf_select_target(const struct conf *conf, const char *text)
 {
-	const struct conf_target *found = conf_find_target(conf, text);
+	size_t found = conf_find_target(conf, text);
 	struct addr addr;
 	size_t i;
 
-	if (found != NULL || !addr_parse(text, CONF_PORT_DEFAULT, &addr))
+	if (found != TARGET_NONE || !addr_parse(text, CONF_PORT_DEFAULT, &addr))
 		return found;
 	for (i = 0; i < conf->ntargets; i++) {
 		if (!addr_eq(&conf->targets[i].addr, &addr))
 			continue;
-		if (found != NULL)
-			return NULL;
-		found = &conf->targets[i];
+		if (found != TARGET_NONE)
+			return TARGET_NONE;
+		found = i;
 	}
 	return found;
 }

@@ -355,7 +355,7 @@ check_sync_edits_from(struct conf_ctx *ctx)
 	    config_lookup(&ctx->tree, "sync_edits_from");
 	const struct conf *conf = ctx->conf;
 	target_set sources, listed = TARGETS_EMPTY;
-	size_t i, t;
+	size_t i;
 
 	/* After an error, the names of targets may be missing. */
 	if (ctx->has_error)
@@ -364,15 +364,14 @@ check_sync_edits_from(struct conf_ctx *ctx)
 	for (i = 0; i < conf->nsync_edits_from; i++) {
 		const config_setting_t *at = conf_setting_item(list, i);
 		const char *name = conf->sync_edits_from[i];
-		const struct conf_target *target = conf_find_target(conf, name);
+		size_t t = conf_find_target(conf, name);
 
-		if (target == NULL) {
+		if (t == TARGET_NONE) {
 			conf_diag_error(ctx, at,
 			    "unknown target \"%s\" in \"sync_edits_from\"",
 			    name);
 			continue;
 		}
-		t = (size_t)(target - conf->targets);
 		if (targets_contain(listed, t))
 			conf_diag_error(ctx, at,
 			    "duplicate target \"%s\" in \"sync_edits_from\"",

@@ -117,10 +117,9 @@ missed_prune(struct missed_list *list, const struct conf *conf)
 	for (entry = list->entries; entry < list->entries + list->count;
 	     entry++) {
 		const struct name *zone = &entry->updates.zone;
-		const struct conf_target *target =
-		    conf_find_target(conf, entry->target);
+		size_t target = conf_find_target(conf, entry->target);
 
-		if (target == NULL || conf_is_synced(conf, zone) ||
+		if (target == TARGET_NONE || conf_is_synced(conf, zone) ||
 		    !(name_is_root(zone) ||
 			conf_serves_zone(conf, target, zone)))
 			entry->updates.count = 0;

@@ -35,7 +35,6 @@ target_set
 disabled_load(const struct conf *conf, bool *is_stale)
 {
 	char text[CONF_TARGETS_MAX * CONF_NAME_MAX + 1];
-	const struct conf_target *target;
 	unsigned number = 0, invalid = 0;
 	target_set targets = TARGETS_EMPTY;
 	char *line, *end;
@@ -44,13 +43,16 @@ disabled_load(const struct conf *conf, bool *is_stale)
 	*is_stale = false;
 	text[len] = '\n';
 	for (line = text; line < text + len; line = end + 1) {
+		size_t target;
+
 		end = memchr(line, '\n', (size_t)(text + len + 1 - line));
 		*end = '\0';
 		number++;
 		target = conf_find_target(conf, line);
-		if (target != NULL) {
-			targets_add(&targets, (size_t)(target - conf->targets));
-			log_notice("target %s: still disabled", target->name);
+		if (target != TARGET_NONE) {
+			targets_add(&targets, target);
+			log_notice("target %s: still disabled",
+			    conf->targets[target].name);
 		} else if (invalid == 0) {
 			invalid = number;
 		}

@@ -128,27 +128,25 @@ void
 generation_inherit_zones(struct generation *generation,
     struct generation *previous)
 {
-	const struct conf_target *old, *new;
 	const struct sync_status *before;
 	const struct metrics_zone *synced;
 	const struct name *zone;
 	struct sync_status *status;
+	size_t t;
 
 	generation_read_zones(previous);
 	for (synced = previous->zones;
 	     synced < previous->zones + previous->nzones; synced++) {
-		old = &previous->conf->targets[synced->target];
-		new = conf_find_target(generation->conf, old->name);
+		t = conf_find_target(generation->conf,
+		    previous->conf->targets[synced->target].name);
 		zone =
 		    zone_set_find(&generation->conf->sync_zones, synced->name);
-		if (new == NULL ||
-		    !addr_eq(&generation->resolver
-				  .addrs[new - generation->conf->targets],
+		if (t == TARGET_NONE ||
+		    !addr_eq(&generation->resolver.addrs[t],
 			&previous->resolver.addrs[synced->target]) ||
 		    zone == NULL || zone->len != synced->name->len)
 			continue;
-		status = zone_status(generation, zone,
-		    (size_t)(new - generation->conf->targets));
+		status = zone_status(generation, zone, t);
 		status->verified_s = synced->verified_s;
 		status->repaired = synced->repaired;
 		status->missed_updates = (uint32_t)synced->missed_updates;

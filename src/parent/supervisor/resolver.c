@@ -58,19 +58,20 @@ resolver_init(struct resolver *resolver, const struct conf *conf,
 void
 resolver_inherit(struct resolver *resolver, const struct resolver *previous)
 {
-	const struct conf_target *old, *new;
+	const struct conf_target *old = previous->conf->targets;
 	struct resolve_result result;
 	size_t i;
 
 	for (i = 0; i < resolver->conf->ntargets; i++) {
-		new = &resolver->conf->targets[i];
-		old = conf_find_target(previous->conf, new->name);
-		if (new->host[0] == '\0' || old == NULL ||
-		    strcasecmp(old->host, new->host) != 0 ||
-		    !addr_eq(&old->source_address, &new->source_address))
+		const struct conf_target *new = &resolver->conf->targets[i];
+		size_t t = conf_find_target(previous->conf, new->name);
+
+		if (new->host[0] == '\0' || t == TARGET_NONE ||
+		    strcasecmp(old[t].host, new->host) != 0 ||
+		    !addr_eq(&old[t].source_address, &new->source_address))
 			continue;
-		result = (struct resolve_result){.count = 1,
-		    .addrs = {previous->addrs[old - previous->conf->targets]}};
+		result = (struct resolve_result){
+		    .count = 1, .addrs = {previous->addrs[t]}};
 		if (resolve_filter(&result, resolver->conf, resolver->addrs,
 			i) == NULL)
 			resolver->addrs[i] = result.addrs[0];
