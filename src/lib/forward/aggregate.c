@@ -32,16 +32,13 @@ static const uint8_t precedence[][5] = {
 enum outcome_class
 aggregate_classify(unsigned rcode, enum update_kind kind)
 {
+	/* Such an RCODE is unexpected if there are no prerequisites. */
+	if (dns_is_prereq_failure(rcode))
+		return kind == KIND_PLAIN ? OUTCOME_REFUSED
+					  : OUTCOME_PREREQUISITE;
 	switch (rcode) {
 	case RCODE_NOERROR:
 		return OUTCOME_APPLIED;
-	case RCODE_YXDOMAIN:
-	case RCODE_YXRRSET:
-	case RCODE_NXDOMAIN:
-	case RCODE_NXRRSET:
-		/* These are unexpected if there are no prerequisites. */
-		return kind == KIND_PLAIN ? OUTCOME_REFUSED
-					  : OUTCOME_PREREQUISITE;
 	case RCODE_FORMERR:
 	case RCODE_NOTIMP:
 	case RCODE_REFUSED:

@@ -8,14 +8,12 @@ enum counter
 failure_find_cause(const struct request *req, enum rcode rcode)
 {
 	enum update_kind kind = route_classify(&req->forms);
-	bool is_rejected = rcode == RCODE_YXDOMAIN || rcode == RCODE_NXDOMAIN ||
-			   rcode == RCODE_YXRRSET || rcode == RCODE_NXRRSET;
 
 	if (rcode == RCODE_NOERROR)
 		return STAT_NO_CAUSE;
 	if (rcode == RCODE_SERVFAIL)
 		return STAT_UNCONFIRMED;
-	if (!is_rejected || kind == KIND_PLAIN)
+	if (!dns_is_prereq_failure(rcode) || kind == KIND_PLAIN)
 		return STAT_TARGET_REJECTED;
 	if (kind == KIND_REPLACE && rcode == RCODE_NXRRSET)
 		return STAT_NAME_TAKEN;
