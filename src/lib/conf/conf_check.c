@@ -3,8 +3,6 @@
 
 #include <sys/socket.h>
 
-static const struct name root = {.len = 1};
-
 /* Returns the location, for diagnostics, of a member of a list's nth group. */
 static const config_setting_t *
 locate_setting(struct conf_ctx *ctx, const char *list, size_t nth,
@@ -216,7 +214,7 @@ static void
 check_zone_quorum(struct conf_ctx *ctx, const struct quorum *quorum,
     const struct name *zone)
 {
-	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &root);
+	unsigned n = count_targets(ctx->conf, zone != NULL ? zone : &name_root);
 	char buf[NAME_TEXT_MAX];
 
 	if (n >= quorum->required)
@@ -400,7 +398,7 @@ warn_unsynced(struct conf_ctx *ctx, const struct conf_client *key,
 		strategy = ctx->conf->require_confirmation;
 	for (i = 0; i == 0 || i < domains->count; i++) {
 		const struct name *name =
-		    domains->count > 0 ? &domains->names[i] : &root;
+		    domains->count > 0 ? &domains->names[i] : &name_root;
 		unsigned n = count_targets(ctx->conf, name);
 		bool is_safe = conf_confirmations(strategy, n) >= n ||
 			       !zone_set_covers(&key->zones, name) ||

@@ -7,8 +7,6 @@
 
 #include "lib/base/compat.h"
 
-static const struct name root = {.len = 1};
-
 /* Returns the index of the entry of a target and a zone, or list->count. */
 static size_t
 find_entry(const struct missed_list *list, const char *target,
@@ -33,7 +31,7 @@ missed_add(struct missed_list *list, const char *target,
 	struct missed_entry *entry;
 
 	if (i == list->count && list->count >= MISSED_ENTRIES_MAX) {
-		zone = &root;
+		zone = &name_root;
 		i = find_entry(list, target, zone);
 	}
 	entry = list->entries + i;
@@ -91,7 +89,7 @@ missed_contains(const struct missed_list *list, const char *target,
     const struct name *zone)
 {
 	return find_entry(list, target, zone) < list->count ||
-	       find_entry(list, target, &root) < list->count;
+	       find_entry(list, target, &name_root) < list->count;
 }
 
 void
