@@ -21,27 +21,22 @@ add_word(char request[CONTROL_REQUEST_SIZE], const char *word)
 
 #define TIMEOUT_TEXT "no response from the daemon (timeout)"
 
+/* Whether the timeout is also reported as JSON. */
+static volatile sig_atomic_t is_json;
+
 /* SIGALRM handler: exits if the daemon does not respond. */
 static void
 handle_timeout(int signo)
 {
+	static const char json[] = "{\"error\": \"" TIMEOUT_TEXT "\"}\n";
 	static const char text[] = "ddns-muxctl: " TIMEOUT_TEXT "\n";
 
 	(void)signo;
+	if (is_json && write(STDOUT_FILENO, json, sizeof(json) - 1) == -1)
+		_exit(EXIT_CTL_ERROR);
 	if (write(STDERR_FILENO, text, sizeof(text) - 1) == -1)
 		_exit(EXIT_CTL_ERROR);
 	_exit(EXIT_CTL_ERROR);
-}
-
-/* The same for --json. */
-static void
-handle_timeout_json(int signo)
-{
-	static const char text[] = "{\"error\": \"" TIMEOUT_TEXT "\"}\n";
-
-	if (write(STDOUT_FILENO, text, sizeof(text) - 1) == -1)
-		_exit(EXIT_CTL_ERROR);
-	handle_timeout(signo);
 }
 
 /* Returns a timeout above the daemon's own for the command, or 0 for none. */
@@ -76,8 +71,8 @@ send_request(const struct invocation *invocation, const char *socket)
 		return ctl_client_fail(invocation->command,
 		    "an argument is empty, too long (511 bytes in all), or "
 		    "contains a space");
-	(void)signal(SIGALRM,
-	    invocation->has[OPT_JSON] ? handle_timeout_json : handle_timeout);
+	is_json = invocation->has[OPT_JSON];
+	(void)signal(SIGALRM, handle_timeout);
 	(void)alarm(command_timeout_s(invocation->command));
 	return ctl_client_run(socket, request);
 }
