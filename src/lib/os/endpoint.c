@@ -4,9 +4,10 @@
 #include "lib/net/sock.h"
 
 bool
-endpoint_find_source(const struct addr *remote, struct addr *local)
+endpoint_find_source(const struct addr *remote, const struct addr *bound,
+    struct addr *local)
 {
-	int fd = sock_connect_udp(remote, NULL);
+	int fd = sock_connect_udp(remote, bound);
 	bool is_found;
 
 	if (fd == -1)
@@ -53,7 +54,7 @@ reach_remotely(const struct conf_client *client, const struct addr *listener,
 		addr_set_port(&remote, addr_port(listener));
 		if (remote.sa.sa_family == listener->sa.sa_family &&
 		    (!addr_is_wildcard(listener) ||
-			endpoint_find_source(&remote, out)))
+			endpoint_find_source(&remote, NULL, out)))
 			return true;
 	}
 	return false;
