@@ -50,6 +50,9 @@ const char *typed_name_advice(enum typed_name_error error, const char *text,
 const char *typed_name_text(const struct name *name, enum typed_name_kind kind,
     char buf[NAME_TEXT_MAX]);
 
+/* Returns whether that text has an escape, for TYPED_OWNER. */
+bool typed_name_needs_escape(const struct name *name);
+
 #define TYPED_NAME_WORD_MAX (NAME_TEXT_MAX + sizeof("''"))
 
 /* Formats a name as one word of a shell command. Returns buf. */

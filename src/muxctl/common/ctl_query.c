@@ -3,6 +3,8 @@
 
 #include <stdlib.h>
 
+#include "lib/dns/typed_name.h"
+
 /* Sends an SOA query, or an update without records, for a zone of this name.
  * Returns the result of session_exchange(). */
 static int
@@ -29,6 +31,9 @@ is_no_zone(struct session *session, size_t target, const struct name *name,
 {
 	if (rcode != RCODE_SERVFAIL)
 		return rcode != RCODE_NOTAUTH;
+	/* PowerDNS fails any request with unusual characters in its name. */
+	if (typed_name_needs_escape(name))
+		return true;
 	rcode = ask(session, target, name, OPCODE_UPDATE);
 	return rcode == RCODE_NOTAUTH || rcode == RCODE_REFUSED;
 }
