@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: ISC
 """The scripts that README names, with stubs for packages and test steps.
 tests/platform/fresh-debian.sh runs them as they are."""
+import os
 import re
 import shutil
 import subprocess
@@ -10,8 +11,8 @@ import pytest
 from harness import ROOT
 from harness.mux import START_LIMIT
 
-BASE_UTILITIES = """sh awk cat cut date dirname echo fold grep mkdir sed sleep
-    sort tail timeout tr xargs""".split()
+BASE_UTILITIES = """sh awk cat cut date dirname echo fold grep mkdir nice
+    renice sed sleep sort tail timeout tr xargs""".split()
 WITHOUT_SUDO = {"dpkg": "", "apt-get": "", "id": "echo 1000", "sudo": "exit 1"}
 
 
@@ -92,8 +93,9 @@ def test_core_requires_no_other_servers_or_clients(run, tmp_path):
 
 @pytest.mark.parametrize("option, failing, last", [
     ("", "build", "build"), ("", "unit", "e2e-core"), ("", "demo", "e2e-core"),
-    ("--full", "build", "build"), ("--full", "unit", "analyse"),
-    ("--full", "analyse", "analyse"), ("--release", "musl", "faults")])
+    ("--full", "build", "build"), ("--full", "unit", "sim-long"),
+    ("--full", "outages", "sim-long"), ("--full", "analyse", "sim-long"),
+    ("--release", "musl", "faults")])
 def test_one_failed_step_fails_the_run(run, tmp_path, option, failing, last):
     override(tmp_path / "tests/check.sh", {
         r"(install_for|step_\w+)": "true", f"step_{failing}": "false"})
@@ -117,12 +119,25 @@ def test_warning_fails_only_the_full_run(run, tmp_path, option, failed):
     assert done.returncode == len(failed)
 
 
-@pytest.mark.parametrize("step", ["demo", "unit", "e2e_core"])
-def test_step_whose_shell_exits_fails_the_run(run, tmp_path, step):
+@pytest.mark.parametrize("option, step", [
+    ("", "demo"), ("", "unit"), ("", "e2e_core"), ("--full", "outages"),
+    ("--full", "analyse")])
+def test_step_whose_shell_exits_fails_the_run(run, tmp_path, option, step):
     override(tmp_path / "tests/check.sh", {
         r"(install_for|step_\w+)": "true", f"step_{step}": "exit"})
-    done = run("check.sh")
+    done = run(f"check.sh {option}")
     assert done.returncode == 1 and "has no result" in done.stdout
+
+
+def test_analysers_run_beside_the_tests_at_the_lowest_priority(run, tmp_path):
+    """Each of the two steps waits until the other has opened the FIFO."""
+    os.mkfifo(tmp_path / "fifo")
+    override(tmp_path / "tests/check.sh", {
+        r"(install_for|step_\w+)": "true", "step_e2e": "nice; : >fifo",
+        "step_analyse": "nice; : <fifo"})
+    assert run("check.sh --full").returncode == 0
+    assert [int((tmp_path / f"build-check/{step}.log").read_text())
+            for step in ("e2e", "analyse")] == [os.nice(0), 19]
 
 
 def test_time_limit_ends_a_program_and_its_children(run):
