@@ -84,6 +84,18 @@ ctl_query_zone(struct session *session, size_t target, const struct name *name,
 	return PLACE_NOWHERE;
 }
 
+bool
+ctl_query_is_referral(const struct session *session, size_t target)
+{
+	struct msg msg;
+
+	return targets_contain(session->targets, target) &&
+	       msg_parse(session->response, session->response_len, &msg) ==
+		   MSG_OK &&
+	       DNS_RCODE(msg.flags) == RCODE_NOERROR &&
+	       msg.counts[MSG_AUTHORITY] > 0;
+}
+
 void
 ctl_query_store(struct session *session, size_t target, const struct rr *rr,
     struct node *node)

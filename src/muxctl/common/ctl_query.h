@@ -20,6 +20,9 @@ enum ctl_query_place {
  * Its len is 0 with PLACE_NOWHERE and PLACE_UNKNOWN. Changes no data. */
 enum ctl_query_place ctl_query_zone(struct session *session, size_t target,
     const struct name *name, struct name *zone);
+/* Returns whether a target's last response, which lacks authority, names other
+ * servers (RFC 1034 4.3.2). No I/O. */
+bool ctl_query_is_referral(const struct session *session, size_t target);
 /* Adds a target's record to a node. Fails the target if node_add() does. */
 void ctl_query_store(struct session *session, size_t target,
     const struct rr *rr, struct node *node);

@@ -16,6 +16,7 @@ struct lookup_records {
 	struct name name;
 	struct node node; /* its copies have the zone, and have responded */
 	target_set having; /* the copies that have records */
+	target_set delegating; /* no copies: they refer to other servers */
 
 	/* These come from the first target in "having". */
 	bool has_address;
