@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "muxctl/common/invocation.h"
 
-#include <errno.h>
 #include <getopt.h>
 #include <signal.h>
 #include <unistd.h>
@@ -20,8 +19,10 @@
 #define LONG_OPTION 256 /* plus its index, from getopt_long() */
 #define SYNTAX_SIZE 32
 
-/* An option of one letter is also in the string for getopt_long(). */
-#define LETTERS "f:hs:Vv"
+/* An option of one letter is also in the string for getopt_long(). Its hyphen
+ * makes that function return each other word in its place, as PLAIN_WORD. */
+#define LETTERS "-f:hs:Vv"
+#define PLAIN_WORD 1
 
 static const struct {
 	char letter; /* or NUL */
@@ -137,24 +138,46 @@ store_option(struct invocation *invocation, int result)
 	return false;
 }
 
+/* Returns whether these words are "record" and its verb, after which a name or
+ * data may begin with a hyphen. next is the following argument, or NULL. */
+static bool
+ends_options(char *const *words, size_t nwords, const char *next)
+{
+	return nwords == 2 && strcmp(words[0], "record") == 0 && next != NULL &&
+	       strcmp(next, "--help") != 0 && strcmp(next, "-h") != 0;
+}
+
 bool
 invocation_parse(struct invocation *invocation, int argc, char **argv)
 {
 	static char file[] = CONF_FILE_DEFAULT;
 	static char socket[] = CONF_CONTROL_SOCKET_DEFAULT;
 	struct option list[OPT_COUNT] = {{NULL, 0, NULL, 0}};
-	int result;
+	char **words = argv + 1; /* they overwrite what has been read */
+	size_t nwords = 0;
+	int result = 0;
+	bool has_separator;
 
 	*invocation = (struct invocation){
 	    .values = {[OPT_FILE] = file, [OPT_SOCKET] = socket}};
 	list_long_options(list);
-	while ((result = getopt_long(argc, argv, LETTERS, list, NULL)) != -1) {
-		if (!store_option(invocation, result))
+	while (!ends_options(words, nwords, argv[optind]) &&
+	       (result = getopt_long(argc, argv, LETTERS, list, NULL)) != -1) {
+		if (result == PLAIN_WORD)
+			words[nwords++] = optarg;
+		else if (!store_option(invocation, result))
 			return false;
 	}
-	invocation->command = optind < argc ? argv[optind++] : NULL;
-	invocation->operands = argv + optind;
-	invocation->noperands = (size_t)(argc - optind);
+	for (has_separator = result == -1; optind < argc; optind++) {
+		if (!has_separator && strcmp(argv[optind], "--") == 0)
+			has_separator = true;
+		else
+			words[nwords++] = argv[optind];
+	}
+	words[nwords] = NULL;
+	invocation->command = words[0];
+	invocation->noperands = nwords > 0 ? nwords - 1 : 0;
+	invocation->operands = words + nwords - invocation->noperands;
 	return true;
 }
 
@@ -205,8 +228,8 @@ invocation_run_in_session(struct invocation *invocation,
 		invocation->session->timeouts_max = TIMEOUTS_MAX;
 		status = run(invocation);
 	}
-	if (fflush(stdout) != 0 || ferror(stdout))
-		status = ctl_client_fail("standard output", strerror(errno));
+	if (!ctl_client_flush())
+		status = EXIT_CTL_ERROR;
 	session_free(invocation->session);
 	addr_table_free(addrs);
 	return status;
