@@ -28,7 +28,7 @@ struct change {
  * not copy (doc/design/SYNC.md 6). */
 bool change_is_apex_ns(const struct change *change);
 /* Returns whether the change adds a record that Kea also writes, and so deletes
- * any DHCID record of its name. */
+ * any DHCID record of its name, with the records of that lease. */
 bool change_makes_static(const struct change *change);
 /* Returns whether the functions below need the name's records of this type. */
 bool change_depends_on(const struct change *change, uint16_t type);
@@ -39,10 +39,17 @@ void change_choose_ttl(struct change *change, const struct node *node,
 /* Sets "wanted" in the records of a node, and adds the new ones. Returns false
  * if node_add() fails. */
 bool change_plan(const struct change *change, struct node *node);
+/* Returns whether the update of a change can delete records. */
+bool change_may_remove(const struct change *change, const struct node *node);
 /* Returns the targets whose copy a planned change alters. */
 target_set change_find_affected(const struct node *node);
 /* Returns why a change is never allowed, as a static text, or NULL. */
 const char *change_check(const struct change *change);
+/* Returns whether the name is an alias, and the change can only be meant for
+ * the name to which that leads (RFC 1034 3.6.2). Sets *canonical to that name.
+ */
+bool change_find_alias(const struct change *change, const struct node *node,
+    struct name *canonical);
 /* Returns why a server would ignore some of a planned change, or remove more
  * than it says (RFC 2136 3.4.2), as a static text, or NULL. */
 const char *change_check_plan(const struct change *change,

@@ -10,10 +10,10 @@
 #define COPIES 2
 #define VALUES 3
 
-enum { A, NS, CNAME, TXT, DHCID, KINDS };
+enum { A, PTR, NS, CNAME, TXT, DHCID, KINDS };
 
 static const uint16_t types[KINDS] = {
-    TYPE_A, TYPE_NS, TYPE_CNAME, TYPE_TXT, TYPE_DHCID};
+    TYPE_A, TYPE_PTR, TYPE_NS, TYPE_CNAME, TYPE_TXT, TYPE_DHCID};
 /* Each is well-formed as an address, a name, a string and a DHCID. */
 static const uint8_t values[VALUES][5] = {"\2ab", "\2cd", "\2ef"};
 
@@ -60,8 +60,8 @@ count(const struct copy *copy, size_t kind)
 static size_t
 count_others(const struct copy *copy)
 {
-	return count(copy, A) + count(copy, NS) + count(copy, TXT) +
-	       count(copy, DHCID);
+	return count(copy, A) + count(copy, PTR) + count(copy, NS) +
+	       count(copy, TXT) + count(copy, DHCID);
 }
 
 static struct copy
@@ -81,13 +81,25 @@ make_copy(bool is_apex)
 	return copy;
 }
 
+/* Returns the index of RDATA in values. A repeated name is compressed. */
+static size_t
+read_value(size_t kind, struct rd rdata)
+{
+	struct name name = {.len = 0};
+
+	if (kind == PTR) {
+		name_read(&rdata, &name);
+		rd_init(&rdata, name.data, name.len);
+	}
+	return (rd_u16(&rdata) & 0xff) / 2 - 'a' / 2;
+}
+
 /* Applies one record of the update section (RFC 2136 3.4.2). */
 static void
 apply(struct copy *copy, size_t kind, const struct rr *rr, bool is_apex)
 {
 	bool is_apex_ns = is_apex && kind == NS;
-	struct rd rdata = rr->rdata;
-	size_t value = (rd_u16(&rdata) & 0xff) / 2 - 'a' / 2;
+	size_t value = read_value(kind, rr->rdata);
 
 	if (rr->class == CLASS_ANY) {
 		if (!is_apex_ns)
@@ -156,6 +168,23 @@ check_copy(const struct copy *copy, size_t target)
 	assert_int_equal(add_copy(copy, target), expected);
 }
 
+/* Checks that equal copies keep no record of a lease whose DHCID is gone. */
+static void
+check_lease(const struct copy *before, const struct copy *after)
+{
+	bool is_client = false;
+	size_t value;
+
+	for (value = 0; value < VALUES; value++)
+		is_client |=
+		    before->has[DHCID][value] && after->has[DHCID][value];
+	if (count(before, DHCID) > 0 && !is_client)
+		assert_int_equal(count(after, A) + count(after, PTR),
+		    change_makes_static(&change));
+	else if (change.rr.type != TYPE_PTR && change.rr.type != TYPE_ANY)
+		assert_int_equal(count(after, PTR), count(before, PTR));
+}
+
 static void
 make_change(bool is_apex)
 {
@@ -178,6 +207,7 @@ run_round(void)
 	bool is_apex = pick(4) == 0, is_guarded;
 	struct copy copies[COPIES];
 	struct builder builder;
+	struct name canonical;
 	struct msg msg;
 	size_t t;
 
@@ -193,14 +223,19 @@ run_round(void)
 	change_choose_ttl(&change, &node, 0);
 	assert_true(change_plan(&change, &node));
 	if (change_check(&change) != NULL ||
+	    change_find_alias(&change, &node, &canonical) ||
 	    change_check_plan(&change, &node) != NULL)
 		return false;
 	builder_init(&builder, wire, OPCODE_UPDATE, &change.zone, TYPE_SOA);
 	change_add_updates(&change, &node, is_guarded, &builder);
 	assert_int_not_equal(builder_end(&builder, &msg), 0);
 	for (t = 0; t < COPIES; t++) {
+		struct copy before = copies[t];
+
 		apply_update(&copies[t], wire, &msg, is_apex);
 		check_copy(&copies[t], t);
+		if (is_guarded)
+			check_lease(&before, &copies[t]);
 	}
 	return true;
 }
