@@ -133,7 +133,7 @@ FAULTS = {
     "updates": kea_setting('"dhcp-ddns": .*', "", '"enable-updates"'),
     "hook": kea_setting(HOOKS, "", 'lease_cmds.*"hooks-libraries"'),
     "socket": kea_setting(r'"control-socket": *\{[^}]*\},', "",
-                          '"control-socket"'),
+                          "start Kea with a socket"),
     "suffix": kea_setting(SUFFIX, SUFFIX.replace("org", "net"),
                           'example.net.; .* "ddns-qualifying-suffix"'),
     "no-suffix": suffix_is_lost,
@@ -262,7 +262,7 @@ def test_timer_gets_another_socket_as_the_alarm_says(booted):
         r'"[\w/]*kea4-ctrl-socket"', f'"{socket}"', old))
     site.kea.restart(DHCP4)
     site.kea.run(f"ddns-muxctl leases {socket}")
-    assert re.search(r"another path, .* the timer .*\(doc/LEASES.md 3\)",
+    assert re.search(r"give the timer its path \(doc/LEASES.md 3\)",
                      wait_for_alarm(site, FAILS, job))
     site.kea.systemd.override(REPAIR_UNIT, NO_START_LIMIT + override.text)
     assert_one_repair_suffices(site, job)
