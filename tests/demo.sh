@@ -501,9 +501,14 @@ dhcp_settings()
 {
 	set -- /usr/lib*/kea/hooks /usr/lib/*/kea/hooks
 	[ -d "$1" ] || shift
+	kea_socket='{ "socket-type": "unix", "socket-name": "'$dhcp/socket'" }'
+	case $(kea-dhcp-ddns -v) in
+	2.*) kea_socket="\"control-socket\": $kea_socket" ;;
+	*) kea_socket="\"control-sockets\": [ $kea_socket ]" ;;
+	esac
 	cat <<-EOF
 	{ "Dhcp4": {
-	  "control-socket": { "socket-type": "unix", "socket-name": "$dhcp/socket" },
+	  $kea_socket,
 	  "hooks-libraries": [ { "library": "$1/libdhcp_lease_cmds.so" } ],
 	  "lease-database": { "type": "memfile", "persist": false },
 	  "dhcp-ddns": { "enable-updates": true, "server-port": $kea_port },
