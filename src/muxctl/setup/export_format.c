@@ -107,7 +107,9 @@ add_bind_zone(struct sbuf *out, const struct export_data *data,
 		add_name(out, "#     allow-transfer { key ", key, QUOTING_DNS,
 		    "; };\n");
 	}
-	sbuf_add(out, "#     check-integrity no;\n# };\n");
+	sbuf_add(out, "#     check-integrity no;\n"
+		      "#     check-names ignore;\n"
+		      "# };\n");
 }
 
 void
