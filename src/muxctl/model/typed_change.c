@@ -12,6 +12,7 @@
 
 #define BOUNDARY "\037" /* follows each argument */
 #define BLANK " \t\r\n"
+#define DIGITS "0123456789"
 #define SEPARATORS BLANK BOUNDARY "();"
 #define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
 #define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
@@ -396,6 +397,30 @@ parse_owner(struct parser *parser)
 	return true;
 }
 
+/* Parses seconds, or numbers that each have a unit, as in BIND's 1h30m. The sum
+ * is at most 2^31 - 1 (RFC 2181 8). */
+static bool
+parse_ttl(const char *text, uint32_t *ttl_s)
+{
+	static const char units[] = "smhdw";
+	static const uint32_t unit_s[] = {1, 60, 3600, 86400, 604800};
+	bool has_units = text[strspn(text, DIGITS)] != '\0';
+	char *end;
+
+	for (*ttl_s = 0; is_among(*text, DIGITS); text = end + has_units) {
+		long long count = strtoll(text, &end, 10);
+		const char *unit = memchr(units,
+		    has_units ? tolower((unsigned char)*end) : 's',
+		    sizeof(units) - 1);
+
+		if (unit == NULL ||
+		    count > (INT32_MAX - *ttl_s) / unit_s[unit - units])
+			return false;
+		*ttl_s += (uint32_t)count * unit_s[unit - units];
+	}
+	return *text == '\0';
+}
+
 /* Parses the type, and the TTL and the class before it (RFC 1035 5.1). */
 static bool
 parse_type(struct parser *parser)
@@ -411,10 +436,11 @@ parse_type(struct parser *parser)
 				   !rdata_is_meta_type(change->rr.type)) ||
 			       fail_word(parser, "type",
 				   "give one such as A, PTR or TXT");
-		change->has_ttl = zone_line_parse_ttl(word, &change->rr.ttl);
+		change->has_ttl = parse_ttl(word, &change->rr.ttl);
 		if (!change->has_ttl)
 			return fail_word(parser, "TTL or type",
-			    "expected NAME [SECONDS] TYPE DATA");
+			    "expected NAME [TTL] TYPE DATA, with a TTL such as "
+			    "3600 or 1h30m");
 	}
 	return false;
 }

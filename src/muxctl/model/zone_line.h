@@ -26,9 +26,6 @@ enum zone_line_field zone_line_field(uint16_t type, size_t index);
 /* Parses the mnemonic or the generic name of a type, ignoring case. Returns
  * false, with *type undefined, if it is unknown. */
 bool zone_line_parse_type(const char *text, uint16_t *type);
-/* Parses a TTL of at most 2^31 - 1 seconds (RFC 2181 8), or a short one with a
- * unit, such as 12h. Returns false, with *ttl_s undefined, if it is neither. */
-bool zone_line_parse_ttl(const char *text, uint32_t *ttl_s);
 /* Appends the RDATA for a text whose names are fully qualified. Returns NULL,
  * or else the static error text of ldns. */
 const char *zone_line_parse_data(uint16_t type, const char *text,
