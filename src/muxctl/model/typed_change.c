@@ -17,7 +17,7 @@
 #define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
 #define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
 #define PORT "port="
-#define SPF_IN_WORDS "\"v=spf1\" "
+#define VERSION_TAG "v=" /* begins the text of SPF, DKIM, DMARC and others */
 #define DIGEST_TYPES 3
 
 struct parser {
@@ -26,7 +26,7 @@ struct parser {
 	const char *at; /* in the joined arguments */
 	int depth; /* of parentheses */
 	bool has_line_ended;
-	bool has_quotes; /* the strings of the data are as in a zone file */
+	bool has_quotes; /* a string had them, so no later one is bare */
 	size_t nhex_digits;
 	struct sbuf data; /* for ldns */
 	char *word; /* TEXT_SIZE bytes */
@@ -98,7 +98,9 @@ read_word(struct parser *parser)
 	for (; *parser->at != '\0'; parser->at++) {
 		char c = *parser->at;
 
-		if (!is_quoted && !is_escaped && is_among(c, SEPARATORS))
+		if (!is_quoted && !is_escaped &&
+		    (is_among(c, SEPARATORS) ||
+			(len > 0 && *parser->word == '"')))
 			break;
 		if (c == '"' && !is_escaped)
 			is_quoted = !is_quoted;
@@ -132,26 +134,82 @@ parse_name(const struct parser *parser, struct name *name)
 
 /* The data */
 
-/* Adds the rest of an argument as one string, whose quotes a shell has taken.
- */
+/* Adds len characters as a string in quotes. A text is split into strings of
+ * 255 octets, which its readers join (RFC 7208 3.3, RFC 6376 3.6.2.2). */
 static void
-add_bare_string(struct parser *parser)
+add_string(struct parser *parser, const char *at, size_t len)
 {
-	sbuf_add(&parser->data, "\"");
-	for (; !is_among(*parser->at, BOUNDARY); parser->at++) {
-		char c = *parser->at;
-		bool is_escape =
-		    c == '\\' && !iscntrl((unsigned char)parser->at[1]);
+	uint16_t type = parser->change->rr.type;
+	bool is_text = type == TYPE_TXT || type == TYPE_SPF;
+	const char *end = at + len;
+	size_t count;
 
-		if (is_escape)
-			sbuf_addf(&parser->data, "\\%c", *++parser->at);
-		else if (c == '"' || c == '\\' || iscntrl((unsigned char)c))
-			sbuf_addf(&parser->data, "\\%03u", (unsigned char)c);
+	sbuf_add(&parser->data, "\"");
+	for (count = 0; at < end; count++, at += len) {
+		len = 1;
+		if (*at == '\\' && at + 1 < end &&
+		    !iscntrl((unsigned char)at[1]))
+			len = strspn(at + 1, DIGITS) >= 3 ? NAME_ESCAPE_LEN : 2;
+		if (is_text && count > 0 && count % UINT8_MAX == 0)
+			sbuf_add(&parser->data, "\" \"");
+		if (len == 1 &&
+		    (is_among(*at, "\"\\") || iscntrl((unsigned char)*at)))
+			sbuf_addf(&parser->data, "\\%03u", (unsigned char)*at);
 		else
-			sbuf_add_len(&parser->data, &c, 1);
+			sbuf_add_len(&parser->data, at, len);
 	}
 	sbuf_add(&parser->data, "\"");
-	parser->at++;
+}
+
+/* Returns whether a whole argument follows whose quotes a shell has taken. */
+static bool
+has_bare_string(const struct parser *parser)
+{
+	const char *at = parser->at;
+
+	return is_among(at[-1], BOUNDARY) && *at != '\0' &&
+	       parser->depth == 0 && !parser->has_quotes &&
+	       at[strspn(at, BLANK BOUNDARY "(")] != '"';
+}
+
+static void
+read_argument(struct parser *parser)
+{
+	size_t len = strcspn(parser->at, BOUNDARY);
+
+	memcpy(parser->word, parser->at, len);
+	parser->word[len] = '\0';
+	parser->at += len + 1;
+}
+
+/* Reads and adds a string. Refuses one without quotes that seems to go on: a
+ * semicolon would begin a comment, and the spaces between words be lost. */
+static bool
+parse_string(struct parser *parser, bool is_bare)
+{
+	const char *word = parser->word;
+	bool is_cut;
+
+	if (is_bare)
+		read_argument(parser);
+	else if (!read_word(parser))
+		return false;
+	if (*word == '"') {
+		parser->has_quotes = true;
+		add_string(parser, word + 1, strlen(word) - 2);
+		return true;
+	}
+	is_cut =
+	    !is_bare && (strchr(word, '"') != NULL ||
+			    (is_among(*parser->at, ";(") &&
+				!is_among(parser->at[-1], BLANK BOUNDARY)));
+	is_cut |= parser->data.len == 0 &&
+		  strncasecmp(word, VERSION_TAG, strlen(VERSION_TAG)) == 0 &&
+		  isalpha((unsigned char)word[strlen(VERSION_TAG)]) &&
+		  strpbrk(word, " ;") == NULL && *parser->at != '\0';
+	add_string(parser, word, strlen(word));
+	return !is_cut ||
+	       fail_word(parser, "string", "put all of the text in quotes");
 }
 
 /* Adds a name with its final dot. Only "@" and a single label are in the zone,
@@ -198,13 +256,12 @@ static bool
 add_word(struct parser *parser, enum zone_line_field field)
 {
 	const char *word = parser->word;
-	bool is_bare = field == FIELD_STRING && *word != '"';
 
 	if (field == FIELD_NAME)
 		return add_name(parser);
 	if (field == FIELD_HEX)
 		parser->nhex_digits += strlen(word);
-	sbuf_addf(&parser->data, is_bare ? "\"%s\"" : "%s", word);
+	sbuf_add(&parser->data, word);
 	if (field == FIELD_SVC_PARAMS && strncmp(word, PORT, strlen(PORT)) == 0)
 		return check_number(parser, word + strlen(PORT), UINT16_MAX);
 	if (field == FIELD_OCTET || field == FIELD_SHORT)
@@ -213,36 +270,23 @@ add_word(struct parser *parser, enum zone_line_field field)
 	return true;
 }
 
-/* Returns whether the next string has no quotes. The first one decides. */
-static bool
-has_bare_string(struct parser *parser, bool is_first)
-{
-	const char *at = parser->at;
-
-	if (is_first)
-		parser->has_quotes = parser->depth > 0 ||
-				     at[strspn(at, BLANK BOUNDARY "(")] == '"';
-	return !parser->has_quotes && *at != '\0';
-}
-
 static bool
 add_fields(struct parser *parser)
 {
-	size_t index, nstrings = 0;
+	size_t index;
 
 	for (index = 0;; index++) {
 		enum zone_line_field field =
 		    zone_line_field(parser->change->rr.type, index);
-		bool is_bare = field == FIELD_STRING &&
-			       has_bare_string(parser, nstrings++ == 0);
+		bool is_bare = field == FIELD_STRING && has_bare_string(parser);
 
 		if (!is_bare && !find_word(parser))
 			return true;
 		if (index > 0)
 			sbuf_add(&parser->data, " ");
-		if (is_bare)
-			add_bare_string(parser);
-		else if (!read_word(parser) || !add_word(parser, field))
+		if (field == FIELD_STRING
+			? !parse_string(parser, is_bare)
+			: !read_word(parser) || !add_word(parser, field))
 			return false;
 	}
 }
@@ -298,9 +342,8 @@ convert_data(struct parser *parser, bool is_generic)
 		return true;
 	sbuf_addf(parser->error, "invalid data of type %s (%s); %s",
 	    type_text(type, text), error != NULL ? error : "malformed",
-	    type == TYPE_TXT
-		? "a string has at most 255 bytes, and \\ begins an escape"
-		: "write it as in a zone file");
+	    type == TYPE_TXT ? "\\ begins an escape, so write a backslash twice"
+			     : "write it as in a zone file");
 	return false;
 }
 
@@ -342,11 +385,6 @@ check_meaning(const struct parser *parser)
 	const char *data = parser->data.text;
 	uint16_t type = parser->change->rr.type;
 
-	/* Its strings are joined without spaces (RFC 7208 3.3). */
-	if (type == TYPE_TXT && !parser->has_quotes &&
-	    strncmp(data, SPF_IN_WORDS, strlen(SPF_IN_WORDS)) == 0)
-		return fail(parser,
-		    "an SPF record is one string; put it in quotes");
 	/* RFC 9460 7.1.1 */
 	if (zone_line_field(type, SIZE_MAX) == FIELD_SVC_PARAMS &&
 	    strstr(data, " no-default-alpn") != NULL &&
