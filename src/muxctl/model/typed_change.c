@@ -13,6 +13,8 @@
 #define BOUNDARY "\037" /* follows each argument */
 #define BLANK " \t\r\n"
 #define DIGITS "0123456789"
+#define HOST_CHARS \
+	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-" DIGITS
 #define SEPARATORS BLANK BOUNDARY "();"
 #define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
 #define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
@@ -212,6 +214,21 @@ parse_string(struct parser *parser, bool is_bare)
 	       fail_word(parser, "string", "put all of the text in quotes");
 }
 
+/* Returns whether a name with a dot ends neither in one, nor in what a
+ * top-level domain looks like, even a private one (RFC 1123 2.1). */
+static bool
+lacks_top_level(const char *word)
+{
+	const char *dot = strrchr(word, '.'), *last = dot + 1;
+	struct addr address;
+
+	if (dot > word && dot[-1] == '\\')
+		return true;
+	return *last != '\0' && !addr_parse_bare(word, &address) &&
+	       (!isalpha((unsigned char)*last) ||
+		   last[strspn(last, HOST_CHARS)] != '\0');
+}
+
 /* Adds a name with its final dot. Only "@" and a single label are in the zone,
  * so that mail.example.org does not get the zone's name twice. */
 static bool
@@ -223,6 +240,16 @@ add_name(struct parser *parser)
 	char text[NAME_TEXT_MAX];
 	struct name name;
 
+	if (!is_short && lacks_top_level(parser->word)) {
+		/* The second parse, which knows the zone, refuses it. */
+		sbuf_add(&parser->data, ".");
+		if (zone->len > 0)
+			sbuf_addf(parser->error,
+			    "the name has no top-level domain; write it in "
+			    "full, as %.300s.%s",
+			    parser->word, name_text(zone, text));
+		return zone->len == 0;
+	}
 	if (!is_apex && !parse_name(parser, &name))
 		return false;
 	if (is_short && zone->len > 0 && reverse_is_zone(zone))
