@@ -2,6 +2,7 @@
 #include "muxctl/model/typed_change.h"
 
 #include <ctype.h>
+#include <regex.h>
 #include <stdlib.h>
 #include <strings.h>
 
@@ -19,8 +20,17 @@
 #define TEXT_SIZE (ZONE_LINE_DATA_MAX + 1)
 #define GENERIC "\\#" /* begins the generic format (RFC 3597 5) */
 #define PORT "port="
+#define PORT_GENERIC "key3="
 #define VERSION_TAG "v=" /* begins the text of SPF, DKIM, DMARC and others */
 #define DIGEST_TYPES 3
+#define ANGLE_WORDS 4 /* degrees, minutes, seconds and hemisphere */
+
+/* Parts of regular expressions. The altitude stays within its 32 bits. */
+#define OCTET "(25[0-5]|(2[0-4]|1?[0-9])?[0-9]) "
+#define ANGLE "[0-9]{1,3}( [0-5]?[0-9]){2}(\\.[0-9]{1,3})? "
+#define METRES "(\\.[0-9]{1,2})?m?"
+#define ALTITUDE \
+	"(-100000m?|(-[0-9]{1,5}|([0-3]?[0-9]|4[01])?[0-9]{1,6})" METRES ")"
 
 struct parser {
 	struct change *change;
@@ -269,48 +279,68 @@ add_name(struct parser *parser)
 
 /* Checks the number at the start of text. ldns handles a mnemonic. */
 static bool
-check_number(const struct parser *parser, const char *text, long max)
+check_number(const struct parser *parser, const char *text, uint32_t max)
 {
-	long number = strtol(text + (*text == '"'), NULL, 10);
+	long long number = strtoll(text + (*text == '"'), NULL, 10);
+	char advice[sizeof("give one from 0 to 4294967295")];
 
+	snprintf(advice, sizeof(advice), "give one from 0 to %u",
+	    (unsigned)max);
 	return (number >= 0 && number <= max) ||
-	       fail_word(parser, "number",
-		   max == UINT8_MAX ? "give one from 0 to 255"
-				    : "give one from 0 to 65535");
+	       fail_word(parser, "number", advice);
+}
+
+static bool
+parse_mnemonic(const struct parser *parser, uint16_t *type)
+{
+	return (zone_line_parse_type(parser->word, type) &&
+		   !rdata_is_meta_type(*type)) ||
+	       fail_word(parser, "type", "give one such as A, PTR or TXT");
 }
 
 static bool
 add_word(struct parser *parser, enum zone_line_field field)
 {
 	const char *word = parser->word;
+	uint16_t type;
 
 	if (field == FIELD_NAME)
 		return add_name(parser);
 	if (field == FIELD_HEX)
 		parser->nhex_digits += strlen(word);
 	sbuf_add(&parser->data, word);
-	if (field == FIELD_SVC_PARAMS && strncmp(word, PORT, strlen(PORT)) == 0)
+	if (field == FIELD_SVC_PARAMS &&
+	    (strncmp(word, PORT, strlen(PORT)) == 0 ||
+		strncmp(word, PORT_GENERIC, strlen(PORT_GENERIC)) == 0))
 		return check_number(parser, word + strlen(PORT), UINT16_MAX);
 	if (field == FIELD_OCTET || field == FIELD_SHORT)
 		return check_number(parser, word,
 		    field == FIELD_OCTET ? UINT8_MAX : UINT16_MAX);
-	return true;
+	if (field == FIELD_LONG)
+		return check_number(parser, word, UINT32_MAX);
+	return field != FIELD_TYPES || parse_mnemonic(parser, &type);
 }
 
 static bool
 add_fields(struct parser *parser)
 {
+	uint16_t type = parser->change->rr.type;
 	size_t index;
 
 	for (index = 0;; index++) {
-		enum zone_line_field field =
-		    zone_line_field(parser->change->rr.type, index);
+		enum zone_line_field field = zone_line_field(type, index);
 		bool is_bare = field == FIELD_STRING && has_bare_string(parser);
 
 		if (!is_bare && !find_word(parser))
 			return true;
 		if (index > 0)
 			sbuf_add(&parser->data, " ");
+		/* Where a longitude ends early, ldns reuses the latitude's
+		 * parts. */
+		for (; type == TYPE_LOC && is_among(*parser->at, "NSEW") &&
+		       (index + 1) % ANGLE_WORDS != 0;
+		     index++)
+			sbuf_add(&parser->data, "0 ");
 		if (field == FIELD_STRING
 			? !parse_string(parser, is_bare)
 			: !read_word(parser) || !add_word(parser, field))
@@ -348,6 +378,40 @@ add_generic(struct parser *parser)
 			return false;
 	}
 	return true;
+}
+
+/* Checks the types in which ldns takes any text for some number. */
+static bool
+check_syntax(const struct parser *parser)
+{
+	/* RFC 1876 3, RFC 3123 5, RFC 4025 3.1 */
+	static const struct {
+		uint16_t type;
+		const char *pattern, *example;
+	} forms[] = {{TYPE_LOC,
+			 "^" ANGLE "[NS] " ANGLE "[EW] " ALTITUDE
+			 "( [0-9]{1,8}" METRES "){0,3}$",
+			 "52 22 23.5 N 4 53 E 2m"},
+	    {TYPE_APL, "^( ?!?[12]:[^/]*/(1[0-2]|[0-9])?[0-9])+$",
+		"1:192.0.2.0/24"},
+	    {TYPE_IPSECKEY, "^" OCTET "([0-2] " OCTET "|3 " OCTET "[^ ]*\\. )",
+		"10 3 2 gw.example.org. AQID"}};
+	bool is_valid = true;
+	regex_t regex;
+	size_t i;
+
+	for (i = 0; is_valid && i < sizeof(forms) / sizeof(forms[0]); i++) {
+		if (forms[i].type != parser->change->rr.type)
+			continue;
+		if (regcomp(&regex, forms[i].pattern, REG_EXTENDED) != 0)
+			return fail(parser, "out of memory");
+		is_valid = regexec(&regex, parser->data.text, 0, NULL, 0) == 0;
+		regfree(&regex);
+	}
+	if (!is_valid)
+		sbuf_addf(parser->error, "invalid data; write it as in \"%s\"",
+		    forms[i - 1].example);
+	return is_valid;
 }
 
 /* Converts parser->data, and checks the result. */
@@ -439,7 +503,8 @@ parse_data(struct parser *parser)
 	if (parser->nhex_digits % 2 != 0)
 		return fail(parser,
 		    "the number of hexadecimal digits is odd; check them");
-	return convert_data(parser, is_generic) &&
+	return (is_generic || check_syntax(parser)) &&
+	       convert_data(parser, is_generic) &&
 	       (is_generic || parser->change->verb == CHANGE_DELETE ||
 		   check_meaning(parser));
 }
@@ -497,10 +562,7 @@ parse_type(struct parser *parser)
 		if (strcasecmp(word, "IN") == 0)
 			continue;
 		if (!isdigit((unsigned char)*word) || change->has_ttl)
-			return (zone_line_parse_type(word, &change->rr.type) &&
-				   !rdata_is_meta_type(change->rr.type)) ||
-			       fail_word(parser, "type",
-				   "give one such as A, PTR or TXT");
+			return parse_mnemonic(parser, &change->rr.type);
 		change->has_ttl = parse_ttl(word, &change->rr.ttl);
 		if (!change->has_ttl)
 			return fail_word(parser, "TTL or type",

@@ -16,6 +16,8 @@ enum zone_line_field {
 	FIELD_STRING,
 	FIELD_OCTET, /* a number of 8 bits */
 	FIELD_SHORT, /* of 16 bits */
+	FIELD_LONG, /* of 32 bits */
+	FIELD_TYPES, /* the mnemonics of one or more types */
 	FIELD_HEX,
 	FIELD_SVC_PARAMS
 };
