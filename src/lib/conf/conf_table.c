@@ -175,17 +175,11 @@ read_zone(struct conf_ctx *ctx, const config_setting_t *value, void *field)
 static const char *
 zone_text(const void *field, char buf[CONF_TEXT_MAX])
 {
-	return typed_name_text(field, TYPED_ZONE, buf);
+	return name_format(field, NAME_LITERAL, buf);
 }
 
 static const char *
-pattern_text(const void *field, char buf[CONF_TEXT_MAX])
-{
-	return typed_name_text(field, TYPED_OWNER, buf);
-}
-
-static const char *
-key_name_text(const void *field, char buf[CONF_TEXT_MAX])
+any_name_text(const void *field, char buf[CONF_TEXT_MAX])
 {
 	return name_text(field, buf);
 }
@@ -560,7 +554,7 @@ static const struct conf_setting top[] = {
 	    .is_required = true, \
 	    .is_checked_only = true, \
 	    .offset = (at) + offsetof(struct conf_tsig, name), \
-	    .text = key_name_text}, \
+	    .text = any_name_text}, \
 	    {.name = "algorithm", \
 		.type = CONF_STRING, \
 		.is_checked_only = true, \
@@ -587,7 +581,7 @@ static const struct conf_setting client[] = {
 	.max = UINT_MAX,
 	.def_text = "\"*.\"",
 	.read = read_pattern,
-	.text = pattern_text},
+	.text = any_name_text},
     {.name = "types",
 	.type = CONF_STRINGS,
 	ITEMS(conf_client, types.types, types.count),

@@ -36,6 +36,9 @@ void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
 /* Appends a record of class IN as a line of a zone file, without the newline
  * (RFC 1035 5.1). That takes at most RR_TEXT_MAX bytes. */
 void rr_add_text(struct sbuf *out, const struct rr *rr);
+/* Appends the same line with the RDATA, which must be uncompressed, in the
+ * generic format (RFC 3597 5). */
+void rr_add_generic(struct sbuf *out, const struct rr *rr);
 /*
  * Appends the next character of a line from rr_add_text(), which is not its
  * NUL. Writes it as \DDD if a shell would interpret it, so that an operator can

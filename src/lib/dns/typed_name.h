@@ -45,12 +45,7 @@ enum typed_name_error typed_name_parse(const char *text,
 const char *typed_name_advice(enum typed_name_error error, const char *text,
     char buf[TYPED_NAME_ADVICE_MAX]);
 
-/* Formats a name with the final dot, and with \DDD for a leading hyphen and for
- * each octet that typed_name_parse() requires to be escaped. Returns buf. */
-const char *typed_name_text(const struct name *name, enum typed_name_kind kind,
-    char buf[NAME_TEXT_MAX]);
-
-/* Returns whether that text has an escape, for TYPED_OWNER. */
+/* Returns whether name_text() has an escape for this name. */
 bool typed_name_needs_escape(const struct name *name);
 
 #define TYPED_NAME_WORD_MAX (NAME_TEXT_MAX + sizeof("''"))

@@ -4,8 +4,6 @@
 #include <errno.h>
 #include <unistd.h>
 
-#include "lib/dns/typed_name.h"
-
 void
 setup_text_add_name(struct sbuf *out, const struct name *name,
     enum setup_quoting quoting)
@@ -14,7 +12,7 @@ setup_text_add_name(struct sbuf *out, const struct name *name,
 	char text[NAME_TEXT_MAX];
 
 	sbuf_add(out, quote);
-	for (at = typed_name_text(name, TYPED_ZONE, text); *at != '\0'; at++) {
+	for (at = name_format(name, NAME_LITERAL, text); *at != '\0'; at++) {
 		if (*at == '\\' && quoting == QUOTING_C)
 			sbuf_add(out, "\\");
 		sbuf_add_len(out, at, 1);

@@ -301,12 +301,12 @@ static const struct {
 	"example.org."},
     {"case is kept", "AbC.", "0341624300", NULL},
     {"digits, hyphen, underscore", "_a-1.", "045f612d3100", NULL},
-    {"escaped dot", "a\\.b.", "03612e6200", NULL},
-    {"label is a dot", "\\..", "012e00", NULL},
-    {"escaped backslash", "\\\\.", "015c00", NULL},
+    {"escaped dot", "a\\.b.", "03612e6200", "a\\046b."},
+    {"label is a dot", "\\..", "012e00", "\\046."},
+    {"escaped backslash", "\\\\.", "015c00", "\\092."},
     {"escaped letter", "\\a.", "016100", "a."},
     {"escaped number", "\\097.", "016100", "a."},
-    {"number of a dot", "a\\046b.", "03612e6200", "a\\.b."},
+    {"number of a dot", "a\\046b.", "03612e6200", NULL},
     {"number 0", "\\000.", "010000", NULL},
     {"number 255", "\\255.", "01ff00", NULL},
     {"a digit after a number", "\\0000.", "02003000", NULL},
@@ -400,6 +400,34 @@ test_text_escapes_unsafe_octets(void **state)
 		snprintf(text, sizeof(text), "\\%03ub", c);
 		check_row(row, name_from_text(text, &back));
 		check_row_octets(row, back.data, back.len, n.data, 4);
+	}
+}
+
+/* Knot loads no other characters, and a shell interprets none of these. Older
+ * files in state_dir have the sparse style. */
+static void
+test_styles_escape_what_they_must(void **state)
+{
+	static const struct {
+		const char *usual, *literal, *sparse;
+	} rows[] = {
+	    {"A-_/9.*.", "A-_/9.\\042.", "A-_/9.*."},
+	    {"\\045a.-b.a\\042.", "\\045a.-b.a\\042.", "-a.-b.a*."},
+	    {"Bob\\039s\\032\\043.", "Bob\\039s\\032\\043.", "Bob's\\032+."},
+	    {"\\046\\064\\061.", "\\046\\064\\061.", "\\.\\@\\061."},
+	};
+	char buf[NAME_TEXT_MAX];
+	struct name name;
+	size_t i;
+
+	(void)state;
+	for (i = 0; i < NELEM(rows); i++) {
+		assert_true(name_from_text(rows[i].sparse, &name));
+		assert_string_equal(name_text(&name, buf), rows[i].usual);
+		assert_string_equal(name_format(&name, NAME_LITERAL, buf),
+		    rows[i].literal);
+		assert_string_equal(name_format(&name, NAME_SPARSE, buf),
+		    rows[i].sparse);
 	}
 }
 
@@ -617,6 +645,7 @@ main(void)
 	    cmocka_unit_test(test_write_respects_capacity),
 	    cmocka_unit_test(test_text_is_parsed_and_formatted),
 	    cmocka_unit_test(test_text_escapes_unsafe_octets),
+	    cmocka_unit_test(test_styles_escape_what_they_must),
 	    cmocka_unit_test(test_longest_text_fits),
 	    cmocka_unit_test(test_every_length_round_trips),
 	    cmocka_unit_test(test_subdomain_respects_labels),

@@ -34,7 +34,7 @@ static const struct {
     {"PTR, not compressed", 12, "0141 0142 00", "0161 0162 00", "a.b."},
     {"PTR, octets after it", 12, "c00c 00", NULL, NULL},
     {"CNAME of odd characters", 5, "07 3b28406120245c 00", NULL,
-	"\\;\\(\\@a\\032\\$\\\\."},
+	"\\059\\040\\064a\\032\\036\\092."},
     {"MX", 15, "000a c00c", "000a" NAME, "10 x.example.org."},
     {"SRV", 33, "0001 0002 01bb c00c", "0001 0002 01bb" NAME,
 	"1 2 443 x.example.org."},

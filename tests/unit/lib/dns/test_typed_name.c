@@ -109,7 +109,8 @@ test_formatted_names_are_accepted(void **state)
 
 		octets = octets * 1664525 + 1013904223;
 		memcpy(name.data + 1, &octets, LABEL_LEN);
-		typed_name_text(&name, kind, text);
+		name_format(&name,
+		    kind == TYPED_ZONE ? NAME_LITERAL : NAME_USUAL, text);
 		check_row_int(text, typed_name_parse(text, kind, &parsed),
 		    TYPED_OK);
 		check_row(text, name_eq(&parsed, &name));
