@@ -23,8 +23,8 @@ const char *rcode_text(unsigned rcode);
 const char *type_text(uint16_t type, char buf[TYPE_TEXT_MAX]);
 /*
  * Parses a type's mnemonic or generic name (RFC 3597 5), ignoring case. Returns
- * false, with *type undefined, if it is unknown. Accepts "LUA", which
- * type_text() avoids because nsupdate does not support it.
+ * false, with *type undefined, if it is unknown. Accepts "ALIAS" and "LUA",
+ * which type_text() avoids because only PowerDNS knows them.
  */
 bool type_from_text(const char *text, uint16_t *type);
 
@@ -34,7 +34,8 @@ void rdata_add_text(struct sbuf *out, uint16_t type, struct rd rdata);
 
 #define RR_TEXT_MAX (NAME_TEXT_MAX + 32 + RDATA_TEXT_MAX)
 /* Appends a record of class IN as a line of a zone file, without the newline
- * (RFC 1035 5.1). That takes at most RR_TEXT_MAX bytes. */
+ * (RFC 1035 5.1), and ALIAS and LUA as PowerDNS does. That takes at most
+ * RR_TEXT_MAX bytes. */
 void rr_add_text(struct sbuf *out, const struct rr *rr);
 /* Appends the same line with the RDATA, which must be uncompressed, in the
  * generic format (RFC 3597 5). */

@@ -39,6 +39,8 @@ struct parser {
 	int depth; /* of parentheses */
 	bool has_line_ended;
 	bool has_quotes; /* a string had them, so no later one is bare */
+	bool has_split; /* a string */
+	uint16_t listed_type; /* the last one in the data */
 	size_t nhex_digits;
 	struct sbuf data; /* for ldns */
 	char *word; /* TEXT_SIZE bytes */
@@ -152,7 +154,7 @@ static void
 add_string(struct parser *parser, const char *at, size_t len)
 {
 	uint16_t type = parser->change->rr.type;
-	bool is_text = type == TYPE_TXT || type == TYPE_SPF;
+	bool is_text = type == TYPE_TXT || type == TYPE_SPF || type == TYPE_LUA;
 	const char *end = at + len;
 	size_t count;
 
@@ -162,8 +164,10 @@ add_string(struct parser *parser, const char *at, size_t len)
 		if (*at == '\\' && at + 1 < end &&
 		    !iscntrl((unsigned char)at[1]))
 			len = strspn(at + 1, DIGITS) >= 3 ? NAME_ESCAPE_LEN : 2;
-		if (is_text && count > 0 && count % UINT8_MAX == 0)
+		if (is_text && count > 0 && count % UINT8_MAX == 0) {
 			sbuf_add(&parser->data, "\" \"");
+			parser->has_split = true;
+		}
 		if (len == 1 &&
 		    (is_among(*at, "\"\\") || iscntrl((unsigned char)*at)))
 			sbuf_addf(&parser->data, "\\%03u", (unsigned char)*at);
@@ -302,7 +306,6 @@ static bool
 add_word(struct parser *parser, enum zone_line_field field)
 {
 	const char *word = parser->word;
-	uint16_t type;
 
 	if (field == FIELD_NAME)
 		return add_name(parser);
@@ -318,7 +321,8 @@ add_word(struct parser *parser, enum zone_line_field field)
 		    field == FIELD_OCTET ? UINT8_MAX : UINT16_MAX);
 	if (field == FIELD_LONG)
 		return check_number(parser, word, UINT32_MAX);
-	return field != FIELD_TYPES || parse_mnemonic(parser, &type);
+	return field != FIELD_TYPES ||
+	       parse_mnemonic(parser, &parser->listed_type);
 }
 
 static bool
@@ -419,13 +423,21 @@ static bool
 convert_data(struct parser *parser, bool is_generic)
 {
 	struct change *change = parser->change;
-	uint16_t type = change->rr.type;
+	uint16_t type = change->rr.type, like = type;
+	const char *data = parser->data.text, *error;
 	char text[TYPE_TEXT_MAX];
-	const char *error;
 	struct wr writer;
 
 	wr_init(&writer, change->data, sizeof(change->data));
-	error = zone_line_parse_data(type, parser->data.text, &writer);
+	/* ldns does not know the types of PowerDNS. */
+	if (!is_generic && type == TYPE_ALIAS)
+		like = TYPE_CNAME;
+	if (!is_generic && type == TYPE_LUA) {
+		like = TYPE_TXT;
+		wr_u16(&writer, parser->listed_type);
+		data += strcspn(data, " ");
+	}
+	error = zone_line_parse_data(like, data, &writer);
 	rd_init(&change->rr.rdata, change->data, writer.pos);
 	if (error == NULL && wr_ok(&writer) &&
 	    rdata_is_well_formed(type, change->rr.rdata) &&
@@ -476,6 +488,13 @@ check_meaning(const struct parser *parser)
 	const char *data = parser->data.text;
 	uint16_t type = parser->change->rr.type;
 
+	/* PowerDNS stores the strings of an update, and joins them with spaces.
+	 * Without a zone, this is only a test of a printed line. */
+	if (type == TYPE_LUA && parser->has_split &&
+	    parser->change->zone.len > 0)
+		return fail(parser,
+		    "a string of a script has at most 255 bytes; split it at a "
+		    "space, or use pdnsutil");
 	/* RFC 9460 7.1.1 */
 	if (zone_line_field(type, SIZE_MAX) == FIELD_SVC_PARAMS &&
 	    strstr(data, " no-default-alpn") != NULL &&
