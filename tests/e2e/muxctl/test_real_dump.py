@@ -9,11 +9,27 @@ from harness.real import FORWARD, REVERSE4
 from harness.real.kea import claim
 from harness.real.keys import KEY
 from harness.real.kinds import KINDS, RIG_CLASSES
+from harness.real.messages import lookup
 from harness.real.sync_cases import LEASES, delete_leases
 from harness.real.zones import DNSSEC_TYPES, EVERY_TYPE, STATIC, data, serial
 
 RECORDS = STATIC + "".join(f"{name} 120 {rtype} {rdata}\n"
                            for name, rtype, rdata in EVERY_TYPE)
+ODD = r"bob\039s\032laser\043\064\034\059\046._ipp._tcp." + FORWARD
+# PowerDNS loads these only in their usual format, and Knot needs the escapes.
+KNOWN_TYPES = [
+    f"PTR {ODD}", f"CNAME {ODD}", f"LP 1 {ODD}", f"KX 1 {ODD}",
+    f"IPSECKEY 10 3 2 {ODD} AQID", f"HTTPS 0 {ODD}", "CERT 1 2 8 AAAA",
+    "CERT 3 0 0 AAAA", "CSYNC 1 3 A TYPE11 TYPE19", "APL 1:192.0.2.0/24",
+    "SVCB 1 . mandatory=alpn,key7 alpn=h2 key7=/dohpath{?dns}",
+    'SVCB 2 . key8="" key99="a b"', 'SPF "v=spf1 -all"', "L32 1 192.0.2.1",
+    "LOC 52 22 23 N 4 53 0 E 2m", "EUI48 00-00-5e-00-53-01"]
+# PowerDNS or Knot loads these only in the generic format.
+OTHER_TYPES = [
+    r"NULL \# 2 abcd", "WKS 192.0.2.1 6 25", 'X25 "12345"', 'ISDN "12345"',
+    "RT 1 www", f"PX 1 {ODD} {ODD}", "NSAP 0x47000580", "GPOS 1 2 3",
+    "EID abcd", "ATMA 39246f00", f"HIP 2 abcd AAAA {ODD}",
+    f"TALINK {ODD} {ODD}", "TYPE261 \\# 2 0161"]
 MARKER = f"_ddns-mux.{FORWARD} "
 
 
@@ -46,6 +62,34 @@ def test_each_server_loads_a_dump_of_each(rig, kind):
         server = load(rig, other, text)
         assert server.axfr() == expected, other
         assert serial(server) == serial(source)
+
+
+@pytest.mark.parametrize("records", [KNOWN_TYPES, OTHER_TYPES],
+                         ids=["known", "other"])
+def test_each_server_loads_unusual_records(rig, records):
+    lines = [f"t{n} {record}\n" for n, record in enumerate(records)]
+    daemon, source = rig.start("bind", records=f"{ODD} TXT a\n" + "".join(lines))
+    text = dump(daemon, FORWARD).stdout
+    for kind in KINDS:
+        assert data(load(rig, kind, text)) == data(source), kind
+
+
+def test_comma_in_an_alpn_is_loaded(rig):
+    daemon, source = rig.start("bind", records='s SVCB 1 . alpn="a\\\\,b"\n')
+    text = dump(daemon, FORWARD).stdout
+    assert data(load(rig, "knot", text)) == data(source)
+
+
+def test_long_script_still_works(rig):
+    """PowerDNS would put spaces between the strings of the transfer."""
+    script = f"tostring(string.len('{'a' * 600}'))"
+    daemon, source = rig.start("pdns")
+    source.add_record("long", "LUA", f'TXT "{script}"')
+    text = dump(daemon, FORWARD).stdout
+    server = load(rig, "pdns", text)
+    with server.stopped():
+        server.pdnsutil("set-meta", FORWARD, "ENABLE-LUA-RECORDS", "1")
+    assert lookup(server.port, "long", "TXT").answer[0][0].strings == (b"600",)
 
 
 def test_types_of_powerdns_are_loaded_again(rig):

@@ -89,7 +89,7 @@ def test_programs_get_powerdns_types_in_the_generic_format(rig):
 
 def test_log_has_the_name_as_lookup_spells_it(rig, tmp_path):
     name = rf"a\039b.{FORWARD}"
-    daemon, _ = start(rig, "knot", records=f"{name} A 192.0.2.1\n")
+    daemon, _ = start(rig, "knot", records=f"{name} TXT a\n")
     log = syslog_of(lambda: daemon.ctl("record", "delete", name), tmp_path)
     advice = daemon.ctl("lookup", name, status=None)
     assert re.search('"(removed: .*?)"', advice)[1] in log[0]
