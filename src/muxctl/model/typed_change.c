@@ -116,6 +116,9 @@ read_word(struct parser *parser)
 		    (is_among(c, SEPARATORS) ||
 			(len > 0 && *parser->word == '"')))
 			break;
+		if (is_escaped && strcmp(parser->at, BOUNDARY) == 0)
+			return fail(parser,
+			    "it ends with a backslash; write two");
 		if (c == '"' && !is_escaped)
 			is_quoted = !is_quoted;
 		is_escaped = c == '\\' && !is_escaped;
@@ -238,7 +241,9 @@ lacks_top_level(const char *word)
 
 	if (dot > word && dot[-1] == '\\')
 		return true;
-	return *last != '\0' && !addr_parse_bare(word, &address) &&
+	/* A name that is not ASCII has its own advice. */
+	return isgraph((unsigned char)*last) &&
+	       !addr_parse_bare(word, &address) &&
 	       (!isalpha((unsigned char)*last) ||
 		   last[strspn(last, HOST_CHARS)] != '\0');
 }
@@ -307,6 +312,10 @@ add_word(struct parser *parser, enum zone_line_field field)
 {
 	const char *word = parser->word;
 
+	/* ldns would store the quotes, or skip the rest of the data. */
+	if (*word == '"' || strcmp(word, GENERIC) == 0)
+		return fail_word(parser, "field",
+		    "write it without \" and \\#");
 	if (field == FIELD_NAME)
 		return add_name(parser);
 	if (field == FIELD_HEX)
@@ -342,7 +351,8 @@ add_fields(struct parser *parser)
 		/* Where a longitude ends early, ldns reuses the latitude's
 		 * parts. */
 		for (; type == TYPE_LOC && is_among(*parser->at, "NSEW") &&
-		       (index + 1) % ANGLE_WORDS != 0;
+		       index % ANGLE_WORDS > 0 &&
+		       index % ANGLE_WORDS < ANGLE_WORDS - 1;
 		     index++)
 			sbuf_add(&parser->data, "0 ");
 		if (field == FIELD_STRING
@@ -380,6 +390,10 @@ add_generic(struct parser *parser)
 		if (!read_word(parser) ||
 		    !add_word(parser, is_length ? FIELD_SHORT : FIELD_HEX))
 			return false;
+		if (is_length &&
+		    parser->word[strspn(parser->word, DIGITS)] != '\0')
+			return fail_word(parser, "length",
+			    "give the number of bytes first");
 	}
 	return true;
 }
@@ -399,7 +413,10 @@ check_syntax(const struct parser *parser)
 	    {TYPE_APL, "^( ?!?[12]:[^/]*/(1[0-2]|[0-9])?[0-9])+$",
 		"1:192.0.2.0/24"},
 	    {TYPE_IPSECKEY, "^" OCTET "([0-2] " OCTET "|3 " OCTET "[^ ]*\\. )",
-		"10 3 2 gw.example.org. AQID"}};
+		"10 3 2 gw.example.org. AQID"},
+	    /* It has the wrong wire format for these. */
+	    {TYPE_NSAP_PTR, "^$", "\\# 3 016100"},
+	    {TYPE_ATMA, "^$", "\\# 2 0039"}};
 	bool is_valid = true;
 	regex_t regex;
 	size_t i;

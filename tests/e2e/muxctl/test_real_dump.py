@@ -67,8 +67,8 @@ def test_each_server_loads_a_dump_of_each(rig, kind):
 @pytest.mark.parametrize("records", [KNOWN_TYPES, OTHER_TYPES],
                          ids=["known", "other"])
 def test_each_server_loads_unusual_records(rig, records):
-    lines = [f"t{n} {record}\n" for n, record in enumerate(records)]
-    daemon, source = rig.start("bind", records=f"{ODD} TXT a\n" + "".join(lines))
+    lines = "".join(f"t{n} {record}\n" for n, record in enumerate(records))
+    daemon, source = rig.start("bind", records=f"{ODD} TXT a\n{lines}")
     text = dump(daemon, FORWARD).stdout
     for kind in KINDS:
         assert data(load(rig, kind, text)) == data(source), kind
