@@ -43,6 +43,8 @@ void *__real_calloc(size_t, size_t), *__wrap_calloc(size_t, size_t);
 void *__real_realloc(void *, size_t), *__wrap_realloc(void *, size_t);
 void *__wrap_reallocarray(void *, size_t, size_t);
 void __real_free(void *), __wrap_free(void *);
+char *__real_ldns_rdf2str(const void *), *__wrap_ldns_rdf2str(const void *);
+char *__real_ldns_rr_type2str(int), *__wrap_ldns_rr_type2str(int);
 
 /* Stacks are reused, and never freed. */
 struct stack {
@@ -156,6 +158,21 @@ __wrap_free(void *block)
 	disown(process_current, block);
 	__real_free(block);
 }
+
+#ifdef SIM_HAS_LDNS
+/* The linker does not wrap malloc() within ldns, but we free these texts. */
+char *
+__wrap_ldns_rdf2str(const void *field)
+{
+	return own(process_current, __real_ldns_rdf2str(field));
+}
+
+char *
+__wrap_ldns_rr_type2str(int type)
+{
+	return own(process_current, __real_ldns_rr_type2str(type));
+}
+#endif
 
 void *
 process_alloc(size_t size)
