@@ -218,8 +218,8 @@ test_untrusted_text_is_escaped(void **state)
 	set_zone(site, SYNC_FAILED, HOSTILE);
 	text = render(site, "refusing", STATE_DEGRADED);
 	check_contains(text,
-	    "&#60;script&#62;alert\\(&#39;x&#39;\\)&#60;/script&#62;"
-	    "&#38;amp\\;");
+	    "&#60;script&#62;alert(&#39;x&#39;)&#60;/script&#62;&#38;amp;");
+	check_contains(text, "\\060script\\062alert\\040\\039x");
 	assert_null(strstr(text, "<script>"));
 	assert_null(strstr(text, "<b>."));
 	free(text);
