@@ -138,13 +138,37 @@ store_option(struct invocation *invocation, int result)
 	return false;
 }
 
-/* Returns whether these words are "record" and its verb, after which a name or
- * data may begin with a hyphen. next is the following argument, or NULL. */
+/* Returns whether an argument is "--", or exactly the name of an option. */
 static bool
-ends_options(char *const *words, size_t nwords, const char *next)
+is_spelt_as_option(const char *argument)
 {
-	return nwords == 2 && strcmp(words[0], "record") == 0 && next != NULL &&
-	       strcmp(next, "--help") != 0 && strcmp(next, "-h") != 0;
+	bool is_long = strncmp(argument, "--", 2) == 0;
+	int i;
+
+	for (i = 0; i < OPT_COUNT; i++) {
+		const char short_form[] = {'-', options[i].letter, '\0'};
+
+		if (options[i].letter != '\0' &&
+		    strcmp(argument, short_form) == 0)
+			return true;
+		if (is_long && options[i].name != NULL &&
+		    strcmp(argument + 2, options[i].name) == 0)
+			return true;
+	}
+	return strcmp(argument, "--") == 0;
+}
+
+/*
+ * Returns whether an argument after these words is a name or data of "record",
+ * which may begin with a hyphen. Our own options never are. Suppose that
+ * "record replace NAME TXT --help" were carried out: it would remove records.
+ * Test: test_own_option_is_never_data.
+ */
+static bool
+is_record_data(char *const *words, size_t nwords, const char *argument)
+{
+	return nwords > 1 && strcmp(words[0], "record") == 0 &&
+	       !is_spelt_as_option(argument);
 }
 
 bool
@@ -155,25 +179,26 @@ invocation_parse(struct invocation *invocation, int argc, char **argv)
 	struct option list[OPT_COUNT] = {{NULL, 0, NULL, 0}};
 	char **words = argv + 1; /* they overwrite what has been read */
 	size_t nwords = 0;
-	int result = 0;
-	bool has_separator;
+	int result;
 
 	*invocation = (struct invocation){
 	    .values = {[OPT_FILE] = file, [OPT_SOCKET] = socket}};
 	list_long_options(list);
-	while (!ends_options(words, nwords, argv[optind]) &&
-	       (result = getopt_long(argc, argv, LETTERS, list, NULL)) != -1) {
+	while (optind < argc) {
+		if (is_record_data(words, nwords, argv[optind])) {
+			words[nwords++] = argv[optind++];
+			continue;
+		}
+		result = getopt_long(argc, argv, LETTERS, list, NULL);
+		if (result == -1)
+			break;
 		if (result == PLAIN_WORD)
 			words[nwords++] = optarg;
 		else if (!store_option(invocation, result))
 			return false;
 	}
-	for (has_separator = result == -1; optind < argc; optind++) {
-		if (!has_separator && strcmp(argv[optind], "--") == 0)
-			has_separator = true;
-		else
-			words[nwords++] = argv[optind];
-	}
+	while (optind < argc)
+		words[nwords++] = argv[optind++];
 	words[nwords] = NULL;
 	invocation->command = words[0];
 	invocation->noperands = nwords > 0 ? nwords - 1 : 0;
