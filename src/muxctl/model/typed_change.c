@@ -191,14 +191,17 @@ has_bare_string(const struct parser *parser)
 	       at[strspn(at, BLANK BOUNDARY "(")] != '"';
 }
 
+/* Reads an argument, without the CR that a script from Windows appends. */
 static void
 read_argument(struct parser *parser)
 {
 	size_t len = strcspn(parser->at, BOUNDARY);
 
 	memcpy(parser->word, parser->at, len);
-	parser->word[len] = '\0';
 	parser->at += len + 1;
+	if (len > 0 && parser->word[len - 1] == '\r')
+		len--;
+	parser->word[len] = '\0';
 }
 
 /* Reads and adds a string. Refuses one without quotes that seems to go on: a
@@ -262,7 +265,8 @@ add_name(struct parser *parser)
 	if (!is_short && lacks_top_level(parser->word)) {
 		/* The second parse, which knows the zone, refuses it. */
 		sbuf_add(&parser->data, ".");
-		if (zone->len > 0)
+		if (zone->len > 0 &&
+		    (reverse_is_zone(zone) || parse_name(parser, &name)))
 			sbuf_addf(parser->error,
 			    "the name has no top-level domain; write it in "
 			    "full, as %.300s.%s",
