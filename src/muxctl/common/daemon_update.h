@@ -12,10 +12,11 @@ struct daemon_update {
 	const struct conf_client *key;
 	struct addr listener;
 	struct builder builder; /* the caller adds the records */
-	/* Optional. Is called after each timeout, and returns whether to send
-	 * the same datagram again. The daemon then applies it only once. */
+	/* Optional. Is called after each silence_us without a response, and
+	 * returns whether to send the same datagram again. */
 	bool (*should_retransmit)(void *arg);
 	void *arg;
+	uint64_t silence_us;
 	uint8_t request[DNS_MSG_MAX], wire[DNS_MSG_MAX];
 };
 
@@ -25,7 +26,7 @@ void daemon_update_begin(struct daemon_update *update, const struct name *zone);
  * unless the key's "sources" let this host reach one. */
 bool daemon_update_use_key(struct daemon_update *update,
     const struct conf *conf, const struct conf_client *key);
-/* Signs and sends the update, and waits up to timeout_us each time. Any local
+/* Signs and sends the update, and waits up to timeout_us. Any local
  * error gives FORWARD_NO_RESPONSE. */
 struct forward_response daemon_update_send(struct daemon_update *update,
     uint64_t timeout_us);
