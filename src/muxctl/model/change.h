@@ -41,6 +41,10 @@ void change_choose_ttl(struct change *change, const struct node *node,
 bool change_plan(const struct change *change, struct node *node);
 /* Returns whether the update of a change can delete records. */
 bool change_may_remove(const struct change *change, const struct node *node);
+/* Returns whether a planned change removes records of a name that has a DHCID
+ * which an earlier node of that name lacks. */
+bool change_hits_new_client(const struct change *change,
+    const struct node *node, const struct node *earlier);
 /* Returns the targets whose copy a planned change alters. */
 target_set change_find_affected(const struct node *node);
 /* Returns why a change is never allowed, as a static text, or NULL. */
