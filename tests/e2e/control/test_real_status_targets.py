@@ -103,6 +103,7 @@ def test_start_in_an_outage_gives_one_reason(rig):
     server.stop()
     daemon = rig.restart(daemon)
     daemon.verify()
+    wait_down(daemon, server)
     text = daemon.ctl(status=1)
     assert re.findall(r"(?m)^reason +(\S+)", text) == [f"{server.name}:"]
     assert "its edits are not being copied" in text

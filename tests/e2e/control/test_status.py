@@ -77,9 +77,11 @@ def test_first_line_says_what_an_outage_means(start, pair, synced, confirmation,
                                               outlook):
     def outlooks(state):
         daemon.ctl("verify")
-        text = wait_for(lambda: re.match(f"ddns-mux is {state}: .*",
-                                         daemon.ctl(status=None)), state)
-        found = re.findall("Updates continue, (.*)", text[0])
+        # A pass can fail, and give the first reason, before mem-2 is down.
+        outage = rf"ddns-mux is {state}: (.*)(\n.*)*\nmem-2 \S+ +down "
+        text = wait_for(lambda: re.match(outage, daemon.ctl(status=None)),
+                        state)
+        found = re.findall("Updates continue, (.*)", text[1])
         assert ("catch up" in " ".join(text.string.split())) == bool(found)
         return found
     daemon = start(pair, [wire.GOLDEN_KEY.config(zones=[ZONE, REVERSE])],
