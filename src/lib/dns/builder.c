@@ -102,6 +102,19 @@ builder_add(struct builder *builder, enum msg_section section,
 	    (unsigned)(builder->w.pos - start));
 }
 
+void
+builder_copy_section(struct builder *builder, const uint8_t *wire,
+    const struct msg *msg, enum msg_section section)
+{
+	struct rd records = rd_range(wire,
+	    section == MSG_PREREQ ? msg->prereq_start : msg->update_start,
+	    section == MSG_PREREQ ? msg->update_start : msg->additional_start);
+	struct rr rr;
+
+	while (rr_read(&records, &rr))
+		builder_add(builder, section, &rr);
+}
+
 size_t
 builder_end(struct builder *builder, struct msg *msg)
 {

@@ -30,6 +30,11 @@ void builder_init(struct builder *builder, uint8_t *buf, unsigned opcode,
  * record does not fit or has malformed RDATA, builder_end() fails. */
 void builder_add(struct builder *builder, enum msg_section section,
     const struct rr *rr);
+/* Appends the records of MSG_PREREQ or MSG_UPDATE of a parsed update. They are
+ * encoded again, because their compression pointers would no longer be valid.
+ */
+void builder_copy_section(struct builder *builder, const uint8_t *wire,
+    const struct msg *msg, enum msg_section section);
 /* Completes the message, parses it into *msg, and returns its length in octets.
  * Returns 0 if it is too large or has malformed RDATA. */
 size_t builder_end(struct builder *builder, struct msg *msg);

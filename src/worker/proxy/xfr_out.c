@@ -1,7 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/proxy/xfr_out.h"
 
-#include "lib/dns/rdata.h"
 #include "lib/request/response.h"
 
 #define ZONE_POINTER (0xc000u | DNS_HEADER_LEN)
@@ -48,7 +47,7 @@ bool
 xfr_out_add(struct xfr_out *transfer, const struct rr *rr)
 {
 	const struct name *zone = &transfer->query->msg.zone;
-	size_t start, rdata;
+	size_t start;
 
 	if (transfer->w.pos == 0)
 		begin_message(transfer);
@@ -60,19 +59,12 @@ xfr_out_add(struct xfr_out *transfer, const struct rr *rr)
 	} else {
 		name_write(&transfer->w, &rr->owner);
 	}
-	wr_u16(&transfer->w, rr->type);
-	wr_u16(&transfer->w, rr->class);
-	wr_u32(&transfer->w, rr->ttl);
-	rdata = transfer->w.pos + 2;
-	wr_u16(&transfer->w, 0);
-	rdata_write(&transfer->w, rr->type, rr->rdata);
+	rr_write_fields(&transfer->w, rr);
 	if (!wr_ok(&transfer->w) || transfer->nrecords == UINT16_MAX) {
 		transfer->w.pos = start;
 		transfer->w.failed = false;
 		return false;
 	}
-	wr_patch_u16(&transfer->w, rdata - 2,
-	    (unsigned)(transfer->w.pos - rdata));
 	transfer->nrecords++;
 	return true;
 }
