@@ -32,6 +32,11 @@ failure_describe(const struct request *req, struct problem *problem)
 
 	if (!update_first_name(req->data, req->len, &req->msg, &problem->name))
 		return false;
+	if (counters_has(problem->cause, CAUSE_LOGS_RECORD)) {
+		struct rd denied = rd_range(req->data, req->denied, req->len);
+
+		name_read(&denied, &problem->name);
+	}
 	problem->dhcid_type = PROBLEM_NO_DHCID;
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		bool is_update = reader.pos >= req->msg.update_start;

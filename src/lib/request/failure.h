@@ -15,8 +15,9 @@
 enum counter failure_find_cause(const struct request *req, enum rcode rcode);
 /*
  * Sets the name, the address and the DHCID type (RFC 4701 3.3) in *problem from
- * a parsed update. Returns false if the update has no name. The address is
- * unchanged if the update adds none at that name.
+ * a parsed update. The name is that of the denied record if problem->cause has
+ * one, and otherwise the first. Returns false if the update has no name. The
+ * address is unchanged if the update adds none at that name.
  */
 bool failure_describe(const struct request *req, struct problem *problem);
 

@@ -88,14 +88,12 @@ request_log_problem(const struct conf *conf, const struct slot *slot,
 	if (problem->address.sa.sa_family != AF_UNSPEC)
 		sbuf_addf(&line, " address=%s",
 		    addr_host_text(&problem->address, addr));
+	add_name(&line, "name", &problem->name);
 	if (counters_has(problem->cause, CAUSE_LOGS_RECORD)) {
 		reader =
 		    rd_range(slot->req.data, slot->req.denied, slot->req.len);
 		rr_read(&reader, &rr);
-		add_name(&line, "name", &rr.owner);
 		sbuf_addf(&line, " type=%s", type_text(rr.type, type));
-	} else {
-		add_name(&line, "name", &problem->name);
 	}
 	sbuf_add(&line, ": ");
 	problem_add_reason(&line, problem, conf);

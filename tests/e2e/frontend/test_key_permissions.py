@@ -3,6 +3,8 @@
 import pytest
 
 from harness import wire
+from harness.mux.control_client import ctl_json
+from harness.wait import wait_for
 from harness.wire import ANY, REFUSED, ZONE, address, golden, rr, sign
 from harness.wire.expect import SIGNED, check
 
@@ -26,13 +28,16 @@ def test_one_denied_record_refuses_the_whole_update(start, targets, case,
         key.update(names=["_acme-challenge.*"], types=["TXT", "A"])
     good = address("_acme-challenge.h1." + ZONE)
     request = sign(golden(updates=[good, denied, good]), CERTBOT)
-    daemon = start([one], [key])
+    daemon = start([one], [key], control_socket=True)
     with daemon.udp_client() as client:
         check(client.exchange_now(request), request, SIGNED(REFUSED), CERTBOT)
         daemon.wait_log(rf"warning: client .* key={CERTBOT.name} "
                         rf"zone={ZONE}\. (address=\S+ )?"
                         rf"name=\S*{ZONE}\. type=\w+: .*"
                         rf'REFUSED .*; check "{setting}"')
+        wait_for(lambda: ctl_json(daemon, "status", status=None)["problems"],
+                 "the status has no problem")
+        assert "_acme" not in daemon.ctl("status", status=None)
         request = sign(golden(updates=[good]), CERTBOT)
         check(client.exchange(request), request, SIGNED(), CERTBOT)
     assert len(one.received) == 1, case
