@@ -530,6 +530,12 @@ conf_check(struct conf_ctx *ctx)
 	for (i = 0; i < conf->nclients; i++) {
 		unsigned required = clients[i].require_confirmation;
 
+		if (clients[i].leases_only && clients[i].static_only)
+			conf_diag_error(ctx,
+			    locate_setting(ctx, "incoming_tsig", i,
+				"static_only"),
+			    "\"static_only\" excludes \"leases_only\"; give "
+			    "Kea and the other client a key each");
 		if (required > CONF_TARGETS_MAX || required <= per_key.required)
 			continue;
 		per_key.required = required;

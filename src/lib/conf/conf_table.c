@@ -591,6 +591,7 @@ static const struct conf_setting client[] = {
 	.read = read_type,
 	.text = record_type_text},
     {.name = "leases_only", .type = CONF_BOOL, FIELD(conf_client, leases_only)},
+    {.name = "static_only", .type = CONF_BOOL, FIELD(conf_client, static_only)},
     {.name = "sources",
 	.type = CONF_STRINGS,
 	ITEMS(conf_client, sources.prefixes, sources.count),

@@ -28,7 +28,7 @@
 enum proto { PROTO_UDP, PROTO_TCP };
 
 /* The part of a program that has submitted a job, and gets its result. */
-enum job_owner { JOB_QUERY, JOB_UPDATE, JOB_HINT, JOB_PROBE };
+enum job_owner { JOB_QUERY, JOB_UPDATE, JOB_HINT, JOB_PROBE, JOB_LEASE_SEARCH };
 
 /* Identifies a job among those that are outstanding at one target. */
 struct job_id {

@@ -12,8 +12,8 @@ enum kea_key_fit {
 	KEY_FOR_LEASES /* it has leases_only, or lists the type DHCID */
 };
 
-/* Returns whether the "types" of a key allow a type that is among the default
- * ones, as those of a lease are (ddns-mux.conf(5)). */
+/* Returns whether "types" and "static_only" let a key update a type that is
+ * among the default ones, as those of a lease are (ddns-mux.conf(5)). */
 bool kea_key_allows_type(const struct conf_client *key, uint16_t type);
 /* Returns how well a key fits, whatever its "zones" and "names". */
 enum kea_key_fit kea_key_fit(const struct conf_client *key);

@@ -1,6 +1,7 @@
 /* SPDX-License-Identifier: ISC */
 #include "worker/frontend/admit.h"
 
+#include "lib/request/lease_guard.h"
 #include "worker/frontend/respond.h"
 
 bool
@@ -14,12 +15,19 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 	    [REPLAY_WRONG_SOURCE] = STAT_REPLAY_DETECTED,
 	    [REPLAY_TOO_OLD] = STAT_OUTSIDE_REPLAY_WINDOW,
 	};
-	struct response cached = {.sign = RESPONSE_SIGNED, .has_zone = true};
+	struct response response = {.sign = RESPONSE_SIGNED, .has_zone = true};
 	struct request *req = &slot->req;
 	uint32_t key = (uint32_t)(req->client - frontend->conf->clients);
 	const struct replay_entry *first;
 	enum counter cause;
 
+	if (req->client->static_only &&
+	    !lease_guard_add(req, slot->data, frontend->guard_scratch)) {
+		response.rcode = RCODE_REFUSED;
+		respond_finish(frontend, slot, STAT_STATIC_TOO_LARGE, &response,
+		    frontend->now_s);
+		return false;
+	}
 	req->is_zone_failing =
 	    !req->is_tcp && silence_has_ended(&frontend->silences[key],
 				&req->msg.zone, frontend->now_us);
@@ -36,8 +44,9 @@ admit_update(struct frontend *frontend, struct slot *slot, bool is_closed,
 	if (cause == STAT_RETRANSMISSION) {
 		/* Signing with the original time reproduces the original
 		 * response. */
-		cached.rcode = (enum rcode)first->rcode;
-		respond_finish(frontend, slot, cause, &cached, first->ended_s);
+		response.rcode = (enum rcode)first->rcode;
+		respond_finish(frontend, slot, cause, &response,
+		    first->ended_s);
 		return false;
 	}
 	if (cause == STAT_DUPLICATE) {

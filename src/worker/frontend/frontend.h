@@ -32,6 +32,7 @@ struct frontend {
 	char id_prefix[32]; /* precedes logged update IDs; the worker sets it */
 	uint64_t last_id; /* ID of the last accepted update */
 	char audit_scratch[RDATA_TEXT_MAX]; /* see lib/request/audit.h */
+	uint8_t guard_scratch[DNS_MSG_MAX]; /* see lib/request/lease_guard.h */
 };
 
 /*

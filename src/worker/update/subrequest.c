@@ -73,16 +73,17 @@ key_records(const struct subrequest_pool *pool, const struct update *update,
 }
 
 /* Returns how many records a request counts as. Guards and stamps are ignored:
- * there are at most two for each record. */
+ * there are at most three for each record. */
 static size_t
 count_records(const struct update *update, enum subrequest_kind kind)
 {
+	const struct request *req = update->req;
 	size_t count = 0;
 
 	if (kind == SUBREQUEST_DRY_RUN)
-		count = update->req->msg.counts[MSG_PREREQ];
+		count = req->msg.counts[MSG_PREREQ] - req->nlease_guards;
 	else if (kind == SUBREQUEST_WRITE)
-		count = update_count_records(&update->req->msg);
+		count = update_count_records(&req->msg) - req->nlease_guards;
 	/* A query has no records, but a flood of them delays other keys too. */
 	return count > 0 ? count : 1;
 }

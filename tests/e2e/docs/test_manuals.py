@@ -374,7 +374,8 @@ def test_manual_examples_are_valid(tmp_path, items, parser):
     top = "\n".join(line for item in items if item.groups == ["top"]
                     for line in item.example)
     assert_accepted(tmp_path, top, parser)
-    for left_out in (("key", "unsigned"), ("key_file", "tsig")):
+    for left_out in (("key", "unsigned", "static_only"),
+                     ("key_file", "tsig", "leases_only")):
         groups = {group: "\n".join(
             line for item in items if group in item.groups
             and item.name not in left_out for line in item.example)

@@ -131,8 +131,9 @@ def test_limit_of_the_worker_that_owns_the_zone_is_named(start, targets, gate,
     gate.open()
 
 
-def test_key_has_at_most_max_records_at_a_target(start_held, gate):
-    daemon = start_held({"max_records": 10})
+@pytest.mark.parametrize("static_only", [False, True])
+def test_key_has_at_most_max_records_at_a_target(start_held, gate, static_only):
+    daemon = start_held({"max_records": 10, "static_only": static_only})
     with daemon.udp_client() as client:
         client.send_all(update(GREEDY, f"g{n}", 2) for n in range(100))
         for _ in range(100 // 5):
