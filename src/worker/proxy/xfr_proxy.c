@@ -16,6 +16,7 @@
 #include "lib/net/stream.h"
 #include "lib/net/wakeup.h"
 #include "lib/request/response.h"
+#include "worker/proxy/lease_filter.h"
 #include "worker/proxy/xfr_out.h"
 
 #define CONNECT_TIMEOUT_US 1000000
@@ -38,6 +39,7 @@ struct xfr_thread {
 	struct log_rate rate; /* limits failure messages */
 	uint64_t nrecords;
 	struct xfr_in xfr;
+	struct lease_filter filter; /* for a key with static_only */
 	struct xfr_out xfr_out;
 	struct stream_in in;
 	struct stream_out out;
@@ -94,10 +96,26 @@ end_message(struct xfr_thread *thread)
 	return send_message(thread, thread->xfr_out.data, len);
 }
 
+/* Adds a record to the response; arg is the thread. Returns an error, or NULL.
+ */
+static const char *
+send_record(void *arg, const struct rr *rr)
+{
+	struct xfr_thread *thread = arg;
+
+	thread->nrecords++;
+	if (xfr_out_add(&thread->xfr_out, rr))
+		return NULL;
+	if (!end_message(thread))
+		return "cannot send to the client";
+	return xfr_out_add(&thread->xfr_out, rr) ? NULL : "record too long";
+}
+
 /* Verifies a message and forwards its records. Returns an error, or NULL. */
 static const char *
 forward_records(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 {
+	const char *error;
 	struct rr rr;
 
 	if (!xfr_in_handle_response(&thread->xfr, wire, len, wall_s()))
@@ -108,13 +126,12 @@ forward_records(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 	while (xfr_in_next_rr(&thread->xfr, &rr)) {
 		if (conf_is_sync_metadata(thread->conf, &rr.owner))
 			continue;
-		thread->nrecords++;
-		if (xfr_out_add(&thread->xfr_out, &rr))
-			continue;
-		if (!end_message(thread))
-			return "cannot send to the client";
-		if (!xfr_out_add(&thread->xfr_out, &rr))
-			return "record too long";
+		if (thread->job.query.client->static_only)
+			error = lease_filter_add(&thread->filter, &rr);
+		else
+			error = send_record(thread, &rr);
+		if (error != NULL)
+			return error;
 	}
 	if (thread->xfr.state == XFR_ENDED && !end_message(thread))
 		return "cannot send to the client";
@@ -206,6 +223,8 @@ transfer_from(struct xfr_thread *thread, size_t target)
 	const char *error = "out of memory";
 
 	thread->nrecords = 0;
+	if (thread->job.query.client->static_only)
+		lease_filter_init(&thread->filter, send_record, thread);
 	xfr_out_init(&thread->xfr_out, &thread->job.query, thread->hmac);
 	if (conf_tsig_hmac(&target_conf->tsig, &hmac))
 		error = stream_zone(thread, target, hmac);
@@ -305,6 +324,8 @@ xfr_proxy_new(const struct conf *conf, struct addr_table *addrs)
 
 		thread->conf = conf;
 		thread->addrs = addrs;
+		arc4random_buf(thread->filter.hash_key,
+		    sizeof(thread->filter.hash_key));
 		thread->in.buf = thread->in_buf;
 		thread->in.cap = sizeof(thread->in_buf);
 		thread->out.buf = thread->out_buf;
