@@ -8,7 +8,7 @@
 # Each benchmark with real servers has its own script in this directory:
 #
 #	sh tests/bench/run.sh --alternatives | --kea | --fill | --compare |
-#	    --secondary | --sync | --burst | --leases | --record
+#	    --secondary | --sync | --burst | --leases | --record | --static
 #
 # Not part of the test suite. doc/design/BENCHMARKS.md has the main results.
 
@@ -37,7 +37,7 @@ PYTHONDONTWRITEBYTECODE=1
 export PYTHONDONTWRITEBYTECODE
 case ${1-} in
 --alternatives | --kea | --fill | --compare | --secondary | --sync | \
-    --burst | --leases | --record)
+    --burst | --leases | --record | --static)
 	file=${1#--}.py
 	shift
 	;;
