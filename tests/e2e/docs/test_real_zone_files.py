@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: ISC
-"""Checks what MAINTENANCE 2.4 and SERVERS 2.2 say about replacing and editing
-the file of a zone."""
+"""Checks what EVERYDAY 3.2, HOW-IT-WORKS 2.1 and SERVERS 2.2 say about
+replacing and editing the file of a zone."""
 import contextlib
 import os
 import re

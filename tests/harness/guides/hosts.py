@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: ISC
 """Temporary hosts built from Linux namespaces. Each has an address on a shared
-bridge, an empty /run, and overlays on /etc, /root, /usr/local/share and /var,
-which are discarded with the host."""
+bridge, an empty /run, and overlays on /etc, /root, /var and parts of
+/usr/local, which are discarded with the host."""
 import contextlib
 import ctypes
 import pathlib
@@ -25,7 +25,7 @@ LIBC = ctypes.CDLL(None)
 HOST_SCRIPT = """
 mount --make-rprivate /
 mount -t tmpfs none /mnt
-for d in etc root usr/local/share var; do
+for d in etc root usr/local/bin usr/local/share var; do
     mkdir -p "/mnt/$d" "/mnt/$d.work"
     mount -t overlay none -o \
         "lowerdir=/$d,upperdir=/mnt/$d,workdir=/mnt/$d.work" "/$d"
