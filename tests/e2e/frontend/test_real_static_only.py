@@ -109,6 +109,7 @@ def test_update_that_touches_a_lease_fails_wholly(rig, sync, workers):
     for line in (f"add free 60 {dhcid_text('two')}", "delete laptop DHCID",
                  f"delete laptop {dhcid_text('one')}"):
         assert daemon.send(line, key=ADMIN_KEY) == "REFUSED"
+    wait_for_counters(daemon, lambda found: found["static_only"] == 3)
     for zone in FORWARD, REVERSE4:
         rig.wait_and_compare(daemon, zone=zone)
 
