@@ -4,6 +4,9 @@
 #include "lib/request/lease_guard.h"
 #include "sync/rules/metadata.h"
 
+/* The most updates that keep their slots for a search. */
+#define SEARCHES_MAX 16
+
 /* Returns a target at which an RRset exists that must not, or TARGET_NONE. */
 static size_t
 find_rejecting(const struct update *update)
@@ -32,21 +35,23 @@ first_slot(const struct lease_search *search)
 	return TAILQ_FIRST(&search->frontend->slots.list[SLOT_SEARCHING]);
 }
 
+/* Sends the next guard alone. A query would not do: it follows wildcards and
+ * delegations, which a prerequisite ignores (RFC 2136 3.2). */
 static void
-query_next_name(struct lease_search *search, struct slot *slot)
+test_next_guard(struct lease_search *search, struct slot *slot)
 {
-	struct target_job job = {.req = &search->query,
+	struct target_job job = {.req = &search->test,
 	    .job_id.owner = JOB_LEASE_SEARCH,
-	    .start_us = search->frontend->now_us,
-	    .response = search->buf};
+	    .start_us = search->frontend->now_us};
 	struct builder builder;
 	struct rr guard;
 
 	slot->req.denied = search->guards.pos;
 	rr_read(&search->guards, &guard);
-	builder_init(&builder, search->buf, OPCODE_QUERY, &guard.owner,
-	    TYPE_DHCID);
-	(void)metadata_end_request(&builder, &search->query);
+	builder_init(&builder, search->buf, OPCODE_UPDATE, &slot->req.msg.zone,
+	    TYPE_SOA);
+	builder_add(&builder, MSG_PREREQ, &guard);
+	(void)metadata_end_request(&builder, &search->test);
 	target_submit(search->targets[find_rejecting(&slot->update)], &job);
 }
 
@@ -55,15 +60,7 @@ begin_search(struct lease_search *search, struct slot *slot)
 {
 	search->guards = lease_guard_records(&slot->req);
 	search->has_found = false;
-	query_next_name(search, slot);
-}
-
-void
-lease_search_submit(struct lease_search *search, struct slot *slot)
-{
-	slot_set_state(&search->frontend->slots, slot, SLOT_SEARCHING);
-	if (first_slot(search) == slot)
-		begin_search(search, slot);
+	test_next_guard(search, slot);
 }
 
 static void
@@ -74,29 +71,50 @@ report(struct lease_search *search, const struct slot *slot, enum counter cause)
 	worker_stats_count_problem(&search->frontend->stats, slot, &problem);
 }
 
-void
-lease_search_handle_result(struct lease_search *search,
-    const struct target_result *result)
+static void
+end_search(struct lease_search *search, struct slot *slot, bool has_found)
 {
-	struct slot *slot = first_slot(search);
-	struct rr dhcid;
-
-	if (msg_find_answer(search->buf, result->response_len, &dhcid) ==
-	    MSG_ANSWER_FOUND) {
-		search->has_found = true;
-		report(search, slot, STAT_NAME_LEASED);
-	}
-	/* Give up on a silent target, which would cost a timeout per name. */
-	if (result->response_len > 0 && !rd_at_end(&search->guards)) {
-		query_next_name(search, slot);
-		return;
-	}
 	/* The lease may have ended, or the client's own prerequisite failed. */
-	if (search->has_found)
+	if (has_found)
 		worker_stats_count_not_applied(&search->frontend->stats, slot);
 	else
 		report(search, slot, STAT_PREREQUISITE_FAILED);
 	slot_set_state(&search->frontend->slots, slot, SLOT_UNUSED);
+}
+
+void
+lease_search_submit(struct lease_search *search, struct slot *slot)
+{
+	struct slots *slots = &search->frontend->slots;
+
+	if (slots->count_by_state[SLOT_SEARCHING] == SEARCHES_MAX) {
+		end_search(search, slot, false);
+		return;
+	}
+	slot_set_state(slots, slot, SLOT_SEARCHING);
+	if (first_slot(search) == slot)
+		begin_search(search, slot);
+}
+
+void
+lease_search_handle_result(struct lease_search *search,
+    const struct target_result *result, bool is_stopping)
+{
+	struct slot *slot = first_slot(search);
+	bool is_leased = result->outcome.class == OUTCOME_PREREQUISITE;
+	/* Give up on a failing target, which may cost a timeout per name. */
+	bool is_answered =
+	    is_leased || result->outcome.class == OUTCOME_APPLIED;
+
+	if (is_leased) {
+		search->has_found = true;
+		report(search, slot, STAT_NAME_LEASED);
+	}
+	if (is_answered && !is_stopping && !rd_at_end(&search->guards)) {
+		test_next_guard(search, slot);
+		return;
+	}
+	end_search(search, slot, search->has_found);
 	if (first_slot(search) != NULL)
 		begin_search(search, first_slot(search));
 }

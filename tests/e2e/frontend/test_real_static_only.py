@@ -181,6 +181,28 @@ def test_lease_that_only_one_server_has_is_kept(rig):
     assert data(second) == before
 
 
+@pytest.mark.parametrize("workers", [1, 3])
+def test_record_that_a_server_refuses_can_be_deleted(rig, workers):
+    daemon, knot, _ = start(rig, "knot", "bind", workers=workers,
+                            require_confirmation="all", client_deadline_ms=3000)
+    daemon.send("add bad_name 60 A 192.0.2.1", key=ADMIN_KEY)
+    assert any("bad_name" in line for line in data(knot))
+    wait_for(lambda: daemon.send("delete bad_name A", key=ADMIN_KEY)
+             == "NOERROR", "the deletion fails", TIMEOUT_S)
+    rig.wait_and_compare(daemon)
+
+
+@pytest.mark.parametrize("kind", KINDS)
+def test_search_agrees_with_the_guards(rig, kind):
+    """A query would miss the first lease, and take the last name for one."""
+    daemon, server = start(rig, kind, sync=False)
+    server.edit(*claim("pc.office", "one"), *claim("*.pool", "two"))
+    server.edit("add office 60 NS ns.example.net.")
+    assert daemon.send("delete free.pool A", "delete pc.office A",
+                       key=ADMIN_KEY) == "YXRRSET"
+    eventually(lambda: held_names(daemon), ["pc.office"])
+
+
 def test_lease_that_arrives_after_the_dry_run_is_kept(rig):
     daemon, server = start(rig, "knot")
 
