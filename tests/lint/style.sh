@@ -15,7 +15,7 @@ error() {
 # No file name contains white space.
 sources=$(find src -name '*.c')
 headers=$(find src -name '*.h')
-scripts=$(find src tests -name '*.sh')
+scripts=$(find conf src tests -name '*.sh')
 
 # shellcheck disable=SC2046,SC2086
 set -- $sources $headers $(find tests -name '*.[ch]')

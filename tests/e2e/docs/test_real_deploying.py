@@ -4,17 +4,25 @@ NSDIFF has its path, and otherwise harness/guides/zone_differ.py."""
 import os
 import pathlib
 import re
+import subprocess
 
 import pytest
 
+from harness import ROOT
 from harness.guides import zone_differ
 from harness.guides.guide_site import (EMPTY_ZONE, GUIDE_ZONES, Leases, compare,
-                                       follows, holds, new_host, quick_start)
+                                       follows, holds, install_examples,
+                                       new_host, quick_start)
+from harness.real import FORWARD
+from harness.real.keys import random_key
+from harness.real.nsupdate import Updater
+from harness.real.zones import data
 from harness.wait import wait_for
 
 SECTION = "EVERYDAY 3.3"
 DOMAIN, REVERSE = GUIDE_ZONES
-SCRIPT = "/root/deploy-zone"
+NSDIFF = pathlib.Path(os.environ.get("NSDIFF", zone_differ.__file__))
+SCRIPT = "/usr/local/bin/deploy-zone"
 # Sends the start of a transfer, and closes the connection.
 CUTTING_RELAY = """
 import socket
@@ -35,8 +43,8 @@ while left:
 @pytest.fixture(name="site")
 def fixture_site(empty_site):
     quick_start(empty_site)
-    program = pathlib.Path(os.environ.get("NSDIFF", zone_differ.__file__))
-    empty_site.kea.write("/usr/local/bin/nsdiff", program.read_text())
+    install_examples(empty_site, "deploy-zone.sh")
+    empty_site.kea.write("/usr/local/bin/nsdiff", NSDIFF.read_text())
     empty_site.kea.run("chmod +x /usr/local/bin/nsdiff")
     return empty_site
 
@@ -47,7 +55,7 @@ def as_first_key(old, entry):
 
 def deploy(site, zone, text, limit=""):
     site.kea.write("/root/file", text)
-    return site.kea.shell(f"sh {SCRIPT} {zone} /root/file {limit}")
+    return site.kea.shell(f"{SCRIPT} {zone} /root/file {limit}")
 
 
 def plan_of(done):
@@ -114,7 +122,8 @@ def test_held_name_is_explained_and_made_static(site):
         name = f"{label}.example.org."
         wait_for(lambda name=name: re.search(
             f"{name}[^:]*: update not applied .a DHCP client holds",
-            " ".join(site.kea.run("ddns-muxctl").split())), "not in the status")
+            " ".join(site.kea.run("ddns-muxctl status -v").split())),
+            "not in the status")
         site.kea.run(f"ddns-muxctl record {change.format(name)}")
     assert deploy(site, DOMAIN, text, 2).returncode == 0
     assert not plan_of(deploy(site, DOMAIN, text))
@@ -132,9 +141,10 @@ def test_faults_delete_nothing_and_are_reported(site):
                        (hosts_file([200]) + "a 60 A 192.0.2\n", 100),
                        (hosts_file([200]), "many")):
         assert deploy(site, DOMAIN, bad, limit).returncode != 0
-    assert site.kea.shell(f"sh {SCRIPT} {DOMAIN} absent 100").returncode != 0
-    assert deploy(site, "example.net", EMPTY_ZONE, 100).returncode != 0
-    site.edit(SCRIPT, lambda old: old.replace("-p 5320", "-p 5321"))
+    assert site.kea.shell(f"{SCRIPT} {DOMAIN} absent 100").returncode != 0
+    done = deploy(site, "example.net", EMPTY_ZONE, 100)
+    assert done.returncode != 0 and "transfer has failed" in done.stdout
+    site.edit(SCRIPT, lambda old: old.replace("port=5320", "port=5321"))
     site.kea.write("/root/relay.py", CUTTING_RELAY)
     site.kea.run("/usr/bin/python3 -I relay.py >relay.log 2>&1 &")
     wait_for(lambda: site.kea.run("ss -Hlt sport 5321"), "no relay")
@@ -142,3 +152,53 @@ def test_faults_delete_nothing_and_are_reported(site):
         done = deploy(site, DOMAIN, hosts_file([200]), 100)
         assert done.returncode != 0 and "transfer has failed" in done.stdout
     assert zone_of(site) == before
+
+
+@follows()
+def test_key_without_static_only_is_refused(site):
+    site.follow(SECTION, as_first_key)
+    assert site.lease(name="laptop.example.org.") == "ADD_SUCCEEDED"
+    site.edit("/etc/ddns-mux/ddns-mux.conf",
+              lambda old: old.replace("static_only = true;", ""))
+    site.kea.run("ddns-muxctl reload")
+    before = zone_of(site)
+    done = deploy(site, DOMAIN, hosts_file([200]), 100)
+    assert done.returncode != 0 and "static_only = true" in done.stdout
+    assert zone_of(site) == before
+
+
+@follows()
+def test_file_as_people_save_it_gives_the_same_plan(site):
+    site.follow(SECTION, as_first_key)
+    text = hosts_file([200]) + "alias 60 CNAME host200\n"
+    assert deploy(site, DOMAIN, text, 1).returncode == 0
+    for zone, variant in (
+            (DOMAIN, "\ufeff" + text), (DOMAIN, text.replace("\n", "\r\n")),
+            (DOMAIN, text.rstrip()), (DOMAIN.upper(), text.upper()),
+            (DOMAIN, "$ORIGIN Example.Org.\n" + text)):
+        assert not plan_of(deploy(site, zone, variant, 0))
+    site.kea.write("/root/main", "$INCLUDE file\n")
+    assert not plan_of(site.kea.shell(f"cd / && {SCRIPT} {DOMAIN} root/main"))
+
+
+@pytest.mark.parametrize("kind", ["pdns", "bind", "signed-knot"])
+def test_each_server_ends_with_the_records_of_the_file(rig, tmp_path, kind):
+    key = random_key("deploy.")
+    daemon, server = rig.start(kind, keys=[key.config(static_only=True)],
+                               sync_zones=[])
+    (tmp_path / "nsdiff").write_text(NSDIFF.read_text())
+    (tmp_path / "nsdiff").chmod(0o755)
+    script = (ROOT / "conf/deploy-zone.sh").read_text().replace(
+        "/etc/ddns-mux/deploy.key",
+        str(Updater("nsupdate").key_file(key, tmp_path))).replace(
+            "port=5320", f"port={daemon.tcp[1]}\nPATH={tmp_path}:$PATH")
+    kept = [line for line in data(server) if not line.startswith("x.")]
+    for record in ("60 A 192.0.2.1", "60 CNAME a.example.net.",
+                   "60 CNAME b.example.net.", "90 CNAME b.example.net.",
+                   '60 TXT "Token"', '60 TXT "TOKEN"'):
+        lines = [*kept, f"x.{FORWARD} {record}"]
+        (tmp_path / "file").write_text(
+            "\n".join(["@ 60 SOA ns1 root 1 1 1 1 1", *lines, ""]))
+        subprocess.run(["sh", "-c", script, "deploy-zone", FORWARD,
+                        tmp_path / "file", "1"], check=True)
+        assert sorted(data(server)) == sorted(lines)

@@ -16,7 +16,7 @@ from harness.host.process import Log
 from harness.wait import wait_for
 
 PATH = ":".join([str(pathlib.Path(mux.BINARY).resolve().parent),
-                 "/usr/sbin", "/usr/bin", "/sbin", "/bin"])
+                 "/usr/sbin", "/usr/bin", "/sbin", "/bin", "/usr/local/bin"])
 ENVIRONMENT = {"PATH": PATH, "LC_ALL": "C", "HOME": "/root"}
 LIMIT = 60
 UMASK = "077"  # no guide may rely on a more generous one
