@@ -38,6 +38,9 @@ failure_describe(const struct request *req, struct problem *problem)
 		name_read(&denied, &problem->name);
 	}
 	problem->dhcid_type = PROBLEM_NO_DHCID;
+	/* The update's address would be mistaken for that of the lease. */
+	if (problem->cause == STAT_NAME_LEASED)
+		return true;
 	while (rd_ok(&reader) && !rd_at_end(&reader)) {
 		bool is_update = reader.pos >= req->msg.update_start;
 

@@ -17,7 +17,8 @@ enum counter failure_find_cause(const struct request *req, enum rcode rcode);
  * Sets the name, the address and the DHCID type (RFC 4701 3.3) in *problem from
  * a parsed update. The name is that of the denied record if problem->cause has
  * one, and otherwise the first. Returns false if the update has no name. The
- * address is unchanged if the update adds none at that name.
+ * address is unchanged if the update adds none at that name, or has met a
+ * lease.
  */
 bool failure_describe(const struct request *req, struct problem *problem);
 
