@@ -14,6 +14,7 @@ from harness.guides.guide_site import (EMPTY_ZONE, GUIDE_ZONES, Leases, compare,
                                        follows, holds, install_examples,
                                        new_host, quick_start)
 from harness.real import FORWARD
+from harness.real.kea import dhcid_text
 from harness.real.keys import random_key
 from harness.real.nsupdate import Updater
 from harness.real.zones import data
@@ -117,15 +118,15 @@ def test_held_name_is_explained_and_made_static(site):
     assert done.returncode != 0 and "update failed: YXRRSET" in done.stdout
     assert plan_of(deploy(site, DOMAIN, text)) == [("add", "alias"),
                                                    ("add", "host201")]
-    for label, change in (("host201", "replace {} A 192.0.2.201"),
+    for label, change in (("host201", "replace {} 3600 A 192.0.2.201"),
                           ("alias", "delete {}")):
         name = f"{label}.example.org."
         wait_for(lambda name=name: re.search(
-            f"{name}[^:]*: update not applied .a DHCP client holds",
+            f"{name}(?! at 192)[^:]*: update not applied .a DHCP client holds",
             " ".join(site.kea.run("ddns-muxctl status -v").split())),
             "not in the status")
         site.kea.run(f"ddns-muxctl record {change.format(name)}")
-    assert deploy(site, DOMAIN, text, 2).returncode == 0
+    assert deploy(site, DOMAIN, text, 0).returncode == 0
     assert not plan_of(deploy(site, DOMAIN, text))
 
 
@@ -139,10 +140,12 @@ def test_faults_delete_nothing_and_are_reported(site):
     before = zone_of(site)
     for bad, limit in ((text[:text.index("Host210")], 10), ("", 100),
                        (hosts_file([200]) + "a 60 A 192.0.2\n", 100),
-                       (hosts_file([200]), "many")):
+                       (text.replace("Host200", "a.example.net."), 100),
+                       (text + f"pc 60 {dhcid_text('pc')}\n", 100),
+                       (hosts_file([200]), "many"), (hosts_file([200]), "''")):
         assert deploy(site, DOMAIN, bad, limit).returncode != 0
     assert site.kea.shell(f"{SCRIPT} {DOMAIN} absent 100").returncode != 0
-    done = deploy(site, "example.net", EMPTY_ZONE, 100)
+    done = deploy(site, "example.com", EMPTY_ZONE, 100)
     assert done.returncode != 0 and "transfer has failed" in done.stdout
     site.edit(SCRIPT, lambda old: old.replace("port=5320", "port=5321"))
     site.kea.write("/root/relay.py", CUTTING_RELAY)
@@ -181,24 +184,55 @@ def test_file_as_people_save_it_gives_the_same_plan(site):
     assert not plan_of(site.kea.shell(f"cd / && {SCRIPT} {DOMAIN} root/main"))
 
 
-@pytest.mark.parametrize("kind", ["pdns", "bind", "signed-knot"])
-def test_each_server_ends_with_the_records_of_the_file(rig, tmp_path, kind):
+def start_deploying(rig, directory, kind):
+    """Returns a server, and a function that deploys the lines of a file."""
     key = random_key("deploy.")
     daemon, server = rig.start(kind, keys=[key.config(static_only=True)],
                                sync_zones=[])
-    (tmp_path / "nsdiff").write_text(NSDIFF.read_text())
-    (tmp_path / "nsdiff").chmod(0o755)
+    (directory / "nsdiff").write_text(NSDIFF.read_text())
+    (directory / "nsdiff").chmod(0o755)
     script = (ROOT / "conf/deploy-zone.sh").read_text().replace(
         "/etc/ddns-mux/deploy.key",
-        str(Updater("nsupdate").key_file(key, tmp_path))).replace(
-            "port=5320", f"port={daemon.tcp[1]}\nPATH={tmp_path}:$PATH")
-    kept = [line for line in data(server) if not line.startswith("x.")]
-    for record in ("60 A 192.0.2.1", "60 CNAME a.example.net.",
-                   "60 CNAME b.example.net.", "90 CNAME b.example.net.",
-                   '60 TXT "Token"', '60 TXT "TOKEN"'):
-        lines = [*kept, f"x.{FORWARD} {record}"]
-        (tmp_path / "file").write_text(
+        str(Updater("nsupdate").key_file(key, directory))).replace(
+            "port=5320", f"port={daemon.tcp[1]}\nPATH={directory}:$PATH")
+
+    def run(lines):
+        (directory / "file").write_text(
             "\n".join(["@ 60 SOA ns1 root 1 1 1 1 1", *lines, ""]))
-        subprocess.run(["sh", "-c", script, "deploy-zone", FORWARD,
-                        tmp_path / "file", "1"], check=True)
-        assert sorted(data(server)) == sorted(lines)
+        return subprocess.run(
+            ["sh", "-c", script, "deploy-zone", FORWARD, directory / "file",
+             "3"], capture_output=True, text=True, check=False)
+    return server, run
+
+
+@pytest.mark.parametrize("kind", ["pdns", "bind", "signed-knot"])
+def test_each_server_ends_with_the_records_of_the_file(rig, tmp_path, kind):
+    server, run = start_deploying(rig, tmp_path, kind)
+    static = data(server)
+    https = "60 HTTPS 1 a.example.net.", "60 HTTPS 2 b.example.net."
+    for records in (
+            ["60 A 192.0.2.1", "60 A 192.0.2.2"],
+            ["60 A 192.0.2.1", "60 A 192.0.2.3", '60 TXT "Token"'],
+            ["60 CNAME a.example.net."], ["60 CNAME b.example.net."],
+            ["90 CNAME b.example.net."], ['60 TXT "Token"'], ['60 TXT "TOKEN"'],
+            https, https[1:], ['60 NAPTR 1 1 "S" "SIP" "" A.example.net.'], []):
+        lines = [*static, *(f"x.{FORWARD} {record}" for record in records)]
+        done = run(lines)
+        assert done.returncode == 0, done.stderr
+        assert sorted(data(server)) == sorted(
+            line.replace(" A.example", " a.example") for line in lines)
+
+
+def test_host_name_with_an_underscore_is_deployed(rig, tmp_path):
+    server, run = start_deploying(rig, tmp_path, "pdns")
+    lines = [*data(server), f"a_b.{FORWARD} 60 A 192.0.2.1"]
+    assert run(lines).returncode == 0
+    assert sorted(data(server)) == sorted(lines)
+
+
+def test_change_that_a_server_ignores_is_reported(rig, tmp_path):
+    """BIND drops a DS record at a name that has no NS records."""
+    server, run = start_deploying(rig, tmp_path, "bind")
+    done = run([*data(server), f"x.{FORWARD} 60 DS 1 13 2 {'AB' * 32}"])
+    assert done.returncode != 0
+    assert "lacks these changes: update add x." in done.stderr

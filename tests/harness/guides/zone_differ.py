@@ -18,8 +18,8 @@ DNSSEC = r"^;|^\S+\s+\d+\s+IN\s+(NSEC|NSEC3|NSEC3PARAM|RRSIG|C?DNSKEY|CDS)\s"
 def load(zone, path, ignored):
     """Returns the SOA record, and the set of the others."""
     done = subprocess.run(
-        ["named-compilezone", "-i", "local", "-o", "-", zone, path],
-        stdout=subprocess.PIPE, text=True, check=False)
+        ["named-compilezone", "-i", "local", "-k", "warn", "-n", "warn", "-o",
+         "-", zone, path], stdout=subprocess.PIPE, text=True, check=False)
     if done.returncode != 0:
         sys.exit(2)
     soa, *lines = done.stdout.splitlines()
