@@ -55,6 +55,7 @@ cat >>"$root/expected" <<-END
 	./usr/local/share/doc/ddns-mux/README
 	./usr/local/share/doc/ddns-mux/ddns-mux.conf.example
 	./usr/local/share/doc/ddns-mux/ddns-mux.rules.yml
+	./usr/local/share/doc/ddns-mux/deploy-zone.sh
 	./usr/local/share/doc/ddns-mux/design/alternatives.svg
 	./usr/local/share/doc/ddns-mux/grafana.json
 	./usr/local/share/doc/ddns-mux/outage.png

@@ -92,6 +92,7 @@ check_files()
 	./usr/share/doc/ddns-mux/changelog.gz
 	./usr/share/doc/ddns-mux/copyright
 	./usr/share/doc/ddns-mux/ddns-mux.rules.yml
+	./usr/share/doc/ddns-mux/deploy-zone.sh
 	./usr/share/doc/ddns-mux/design/alternatives.svg
 	./usr/share/doc/ddns-mux/examples/ddns-mux.conf.example
 	./usr/share/doc/ddns-mux/grafana.json
