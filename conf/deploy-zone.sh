@@ -32,6 +32,7 @@ load() {
 		sed '/^OK$/d; s,/dev/stdin:,line ,' "$tmp/messages" >&2
 		fail "cannot load $1"
 	fi
+	sed -n 's,/dev/stdin:,warning: line ,p' "$tmp/messages" >&2
 	awk '$4 ~ /^(AFSDB|CNAME|DNAME|KX|MX|NS|PTR|RP|RT|SOA|SRV)$/ {
 		$0 = tolower($0)
 	    }

@@ -230,6 +230,13 @@ def test_host_name_with_an_underscore_is_deployed(rig, tmp_path):
     assert sorted(data(server)) == sorted(lines)
 
 
+def test_warning_about_the_file_is_shown(rig, tmp_path):
+    server, run = start_deploying(rig, tmp_path, "bind")
+    done = run([*data(server), "x 60 A 192.0.2.1", "x 90 A 192.0.2.2"])
+    assert re.fullmatch(r"warning: line \d+: TTL set to prior TTL \(60\)\n",
+                        done.stderr)
+
+
 def test_change_that_a_server_ignores_is_reported(rig, tmp_path):
     """BIND drops a DS record at a name that has no NS records."""
     server, run = start_deploying(rig, tmp_path, "bind")
