@@ -73,18 +73,6 @@ hmac_end(struct hmac *h, uint8_t mac[HMAC_MAC_MAX])
 	return true;
 }
 
-bool
-hmac_compute(struct hmac *h, const struct hmac_part *parts, size_t nparts,
-    uint8_t mac[HMAC_MAC_MAX])
-{
-	size_t i;
-
-	(void)hmac_begin(h);
-	for (i = 0; i < nparts; i++)
-		(void)hmac_add(h, parts[i].data, parts[i].len);
-	return hmac_end(h, mac);
-}
-
 const struct hmac_alg *
 hmac_alg_by_text(const char *text)
 {

@@ -56,15 +56,3 @@ hmac_plain_sha256(const void *data, size_t len, uint8_t digest[HMAC_SHA256_LEN])
 {
 	return SHA256(data, len, digest) != NULL;
 }
-
-bool
-hmac_compute(struct hmac *hmac, const struct hmac_part *parts, size_t nparts,
-    uint8_t mac[HMAC_MAC_MAX])
-{
-	bool ok = hmac_begin(hmac);
-	size_t i;
-
-	for (i = 0; i < nparts; i++)
-		ok = ok && hmac_add(hmac, parts[i].data, parts[i].len);
-	return ok && hmac_end(hmac, mac);
-}

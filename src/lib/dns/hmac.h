@@ -38,12 +38,6 @@ struct hmac_alg {
 	bool is_weak;
 };
 
-/* A piece of the input to hmac_compute(), of len bytes. */
-struct hmac_part {
-	const void *data;
-	size_t len;
-};
-
 /* Returns the algorithm with this name, ignoring case, or NULL. */
 const struct hmac_alg *hmac_alg_by_text(const char *text);
 /* Returns the algorithm after alg (NULL: the first), or NULL at the end. */
@@ -60,11 +54,7 @@ struct hmac;
 struct hmac *hmac_new(enum hmac_hash hash, const uint8_t *key, size_t key_len);
 /* Frees a context, which may be NULL. */
 void hmac_free(struct hmac *hmac);
-/* Computes the untruncated MAC of the concatenated parts (RFC 2104 2). Returns
- * false if libcrypto fails. */
-bool hmac_compute(struct hmac *hmac, const struct hmac_part *parts,
-    size_t nparts, uint8_t mac[HMAC_MAC_MAX]);
-/* Starts to compute a MAC incrementally, and discards any previous input.
+/* Starts to compute a MAC (RFC 2104 2), and discards any previous input.
  * Returns false if libcrypto fails. */
 bool hmac_begin(struct hmac *hmac);
 /* Adds len bytes to the MAC that hmac_begin() has started. Returns false if

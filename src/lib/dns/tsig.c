@@ -36,6 +36,17 @@ tsig_parse(const uint8_t *wire, size_t len, size_t start, struct tsig *tsig)
 	       rr.class == CLASS_ANY && rr.ttl == 0;
 }
 
+bool
+tsig_begin_mac(struct hmac *hmac, const struct mac *prior)
+{
+	const uint8_t len[2] = {0, prior != NULL ? prior->len : 0};
+
+	if (prior == NULL || prior->len == 0)
+		return hmac_begin(hmac);
+	return hmac_begin(hmac) && hmac_add(hmac, len, sizeof(len)) &&
+	       hmac_add(hmac, prior->data, prior->len);
+}
+
 /* The TSIG variables (RFC 8945 4.3.3). */
 struct variables {
 	const struct name *key;
@@ -57,9 +68,7 @@ compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
     size_t len, const uint8_t header[DNS_HEADER_LEN],
     const struct variables *variables, uint8_t mac[HMAC_MAC_MAX])
 {
-	uint8_t vars[VARIABLES_MAX], request_len[2] = {0, 0};
-	struct hmac_part parts[6];
-	size_t n = 0;
+	uint8_t vars[VARIABLES_MAX];
 	struct wr writer;
 
 	wr_init(&writer, vars, sizeof(vars));
@@ -71,21 +80,12 @@ compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
 	wr_u16(&writer, variables->fudge_s);
 	wr_u16(&writer, variables->error);
 	wr_u16(&writer, variables->other_len);
-	if (!wr_ok(&writer))
-		return false;
-	if (request != NULL && request->len > 0) {
-		request_len[1] = request->len;
-		parts[n++] = (struct hmac_part){request_len, 2};
-		parts[n++] = (struct hmac_part){request->data, request->len};
-	}
-	parts[n++] = (struct hmac_part){header, DNS_HEADER_LEN};
-	parts[n++] =
-	    (struct hmac_part){wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN};
-	parts[n++] = (struct hmac_part){vars, writer.pos};
-	if (variables->other_len > 0)
-		parts[n++] =
-		    (struct hmac_part){variables->other, variables->other_len};
-	return hmac_compute(hmac, parts, n, mac);
+	return wr_ok(&writer) && tsig_begin_mac(hmac, request) &&
+	       hmac_add(hmac, header, DNS_HEADER_LEN) &&
+	       hmac_add(hmac, wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN) &&
+	       hmac_add(hmac, vars, writer.pos) &&
+	       hmac_add(hmac, variables->other, variables->other_len) &&
+	       hmac_end(hmac, mac);
 }
 
 void

@@ -88,6 +88,9 @@ bool tsig_parse(const uint8_t *wire, size_t len, size_t start,
 enum tsig_result tsig_verify(const uint8_t *wire, size_t start,
     const struct tsig *tsig, const struct tsig_policy *policy);
 
+/* Starts a MAC with the request's or the previous message's MAC (RFC 8945
+ * 4.3.1), unless prior is NULL or empty. Returns false if libcrypto fails. */
+bool tsig_begin_mac(struct hmac *hmac, const struct mac *prior);
 /* Reconstructs the header as it was signed: with the Original ID, and with an
  * ARCOUNT that excludes the TSIG record (RFC 8945 4.3.2). */
 void tsig_signed_header(const uint8_t wire[DNS_HEADER_LEN],

@@ -32,13 +32,8 @@ tsig_stream_init_sign(struct tsig_stream *stream, struct hmac *hmac,
 static bool
 begin_mac(struct tsig_stream *stream)
 {
-	const uint8_t len[2] = {0, stream->prior.len};
-
 	return stream->nunsigned > 0 ||
-	       (hmac_begin(stream->hmac) &&
-		   hmac_add(stream->hmac, len, sizeof(len)) &&
-		   hmac_add(stream->hmac, stream->prior.data,
-		       stream->prior.len));
+	       tsig_begin_mac(stream->hmac, &stream->prior);
 }
 
 enum tsig_result

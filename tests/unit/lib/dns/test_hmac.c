@@ -195,13 +195,30 @@ case_data(size_t i, uint8_t data[DATA_MAX])
 	return len;
 }
 
+struct part {
+	const void *data;
+	size_t len;
+};
+
+static bool
+compute(struct hmac *h, const struct part *parts, size_t nparts,
+    uint8_t mac[HMAC_MAC_MAX])
+{
+	bool ok = hmac_begin(h);
+	size_t i;
+
+	for (i = 0; i < nparts; i++)
+		ok = ok && hmac_add(h, parts[i].data, parts[i].len);
+	return ok && hmac_end(h, mac);
+}
+
 static void
-check_mac(size_t i, struct hmac *h, const struct hmac_part *parts, size_t n)
+check_mac(size_t i, struct hmac *h, const struct part *parts, size_t n)
 {
 	uint8_t mac[HMAC_MAC_MAX];
 
 	memset(mac, 0xa5, sizeof(mac));
-	check_row(cases[i].name, hmac_compute(h, parts, n, mac));
+	check_row(cases[i].name, compute(h, parts, n, mac));
 	check_row_hex(cases[i].name, mac, strlen(cases[i].mac) / 2,
 	    cases[i].mac);
 }
@@ -215,7 +232,7 @@ test_rfc_vectors_match(void **state)
 	(void)state;
 	for (i = 0; i < NELEM(cases); i++) {
 		size_t len = case_data(i, data);
-		struct hmac_part part = {data, len};
+		struct part part = {data, len};
 		struct hmac *h = case_hmac(i);
 
 		check_mac(i, h, &part, 1);
@@ -236,7 +253,7 @@ test_mac_is_independent_of_splitting(void **state)
 		struct hmac *h = case_hmac(i);
 
 		for (cut = 0; cut <= len; cut++) {
-			struct hmac_part parts[] = {
+			struct part parts[] = {
 			    {data, cut}, {data, 0}, {data + cut, len - cut}};
 
 			check_mac(i, h, parts, 3);
@@ -257,20 +274,19 @@ test_context_is_reset(void **state)
 	for (i = 0; i < NELEM(cases); i++) {
 		size_t data_len = case_data(i, data);
 		size_t mac_len = strlen(cases[i].mac) / 2;
-		struct hmac_part part = {data, data_len};
+		struct part part = {data, data_len};
 		struct hmac *h = case_hmac(i);
 
-		check_row(cases[i].name, hmac_compute(h, NULL, 0, first));
+		check_row(cases[i].name, compute(h, NULL, 0, first));
 		for (len = 1; len <= sizeof(noise); len += 23) {
-			struct hmac_part other = {noise, len};
+			struct part other = {noise, len};
 
-			check_row(cases[i].name,
-			    hmac_compute(h, &other, 1, mac));
+			check_row(cases[i].name, compute(h, &other, 1, mac));
 			check_row(cases[i].name,
 			    memcmp(mac, first, mac_len) != 0);
 			check_mac(i, h, &part, 1);
 		}
-		check_row(cases[i].name, hmac_compute(h, NULL, 0, mac));
+		check_row(cases[i].name, compute(h, NULL, 0, mac));
 		check_row_octets(cases[i].name, mac, mac_len, first, mac_len);
 		hmac_free(h);
 	}
@@ -288,7 +304,7 @@ test_contexts_are_independent(void **state)
 		h[i] = case_hmac(i);
 	for (round = 0; round < 3; round++) {
 		for (i = 0; i < NELEM(cases); i++) {
-			struct hmac_part part = {data, case_data(i, data)};
+			struct part part = {data, case_data(i, data)};
 
 			check_mac(i, h[i], &part, 1);
 		}
