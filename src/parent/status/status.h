@@ -11,7 +11,6 @@
 #include <stdio.h>
 
 #include "parent/status/keys.h"
-#include "parent/supervisor/availability.h"
 #include "parent/supervisor/supervisor.h"
 
 /* The state of the service, ordered by severity. */
@@ -48,13 +47,9 @@ struct status {
 /* Returns the exit status of "ddns-muxctl status" for a state: 0, 1 or 2
  * (ddns-muxctl(8)). */
 int status_exit_code(enum daemon_state state);
-/*
- * Fills status with the counters and the overall state. sum is from
- * parent_stats_collect(), and availability from availability_assess(). Both
- * must outlive status.
- */
-void status_read(struct status *status, const struct supervisor *supervisor,
-    const struct totals *sum, const struct availability *availability);
+/* Fills status with the counters and the overall state. It points into the
+ * results of parent_stats_collect() and availability_assess(). */
+void status_read(struct status *status, const struct supervisor *supervisor);
 /* Calls print() with each reason for the state, the most severe first. Unless
  * is_full, only the first few zones that cannot be updated are named. */
 void status_describe_reasons(FILE *out, const struct status *status,
@@ -72,13 +67,9 @@ void status_describe_daemon(FILE *out, const struct status *status,
 /* Prints the table (parent/status/table.h) and its reasons in 80 columns. */
 void status_print_targets(FILE *out, const struct supervisor *supervisor);
 
-/*
- * Prints the output of "ddns-muxctl status" (ddns-muxctl(8)), and returns the
- * overall state. sum is from parent_stats_collect(), and availability from
- * availability_assess().
- */
+/* Prints the output of "ddns-muxctl status" (ddns-muxctl(8)), and returns the
+ * overall state. */
 enum daemon_state status_print(FILE *out, const struct supervisor *supervisor,
-    const struct totals *sum, const struct availability *availability,
     enum status_format format);
 
 #endif

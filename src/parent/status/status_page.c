@@ -13,7 +13,6 @@
 #include "parent/status/keys.h"
 #include "parent/status/svg.h"
 #include "parent/status/table.h"
-#include "parent/supervisor/parent_stats.h"
 
 #define REFRESH_S 10
 #define STALE_S 60 /* allows for a difference between the clocks */
@@ -420,8 +419,6 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	bool is_last = supervisor->state == SUPERVISOR_STOPPING;
 	uint64_t now_us = mono_us(), now_s;
 	const struct conf *conf;
-	struct availability *availability;
-	struct totals *sum;
 	struct status status;
 	FILE *out;
 	size_t i;
@@ -435,27 +432,17 @@ status_page_tick(struct status_page *page, struct supervisor *supervisor)
 	page->file.due_us = now_us + REFRESH_S * UINT64_C(1000000);
 	page->changes = health->changes;
 	page->is_last = is_last;
-	sum = parent_stats_collect(supervisor);
-	if (sum == NULL)
-		return;
-	availability = availability_assess(supervisor->current);
-	if (availability == NULL) {
-		totals_free(sum);
-		return;
-	}
 	conf = supervisor->current->conf;
-	status_read(&status, supervisor, sum, availability);
+	status_read(&status, supervisor);
 	/* Round up, so that even the first sample covers some time. */
 	now_s = status.uptime_s + 1;
 	for (i = 0; i < conf->ntargets; i++)
 		history_sample(&health->targets[i].history, now_s,
 		    (uint8_t)charted_state(supervisor, i),
-		    sum->targets[i].responses);
-	history_sample(&page->clients, now_s, 0, sum->worker.responses);
+		    status.sum->targets[i].responses);
+	history_sample(&page->clients, now_s, 0, status.sum->worker.responses);
 	out = out_file_begin(conf->status_page);
 	if (out != NULL)
 		status_page_print(out, page, &status, supervisor);
 	out_file_end(&page->file, "status_page", conf->status_page, out);
-	free(availability);
-	totals_free(sum);
 }

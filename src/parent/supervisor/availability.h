@@ -34,15 +34,15 @@ struct blocked_zone {
 struct availability {
 	size_t nworking, nblocked; /* pairs of a key and one of its zones */
 	/* By index into conf->clients: the key cannot update some zone. */
-	bool is_key_blocked[];
+	const bool *is_key_blocked;
 };
 
 /*
  * Judges each pair of a key and one of its zones. A target that has not been
- * checked yet is assumed to work. Returns the result, which the caller frees
- * with free(), or NULL after logging if out of memory.
+ * checked yet is assumed to work. The result is valid until the next call, and
+ * while the generation exists.
  */
-struct availability *availability_assess(const struct generation *generation);
+struct availability availability_assess(struct generation *generation);
 /* Calls visit() for each pair of a key and a zone that is blocked now, in the
  * order of the keys. blocked is valid only during that call. */
 void availability_list_blocked(const struct generation *generation,

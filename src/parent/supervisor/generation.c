@@ -196,7 +196,10 @@ generation_new(struct generation_env *env, struct conf *conf,
 	generation->conf = conf;
 	resolver_init(&generation->resolver, conf, erase_secrets, env);
 	generation->base = totals_new(conf);
-	if (generation->base == NULL || !list_zones(generation) ||
+	generation->sum = totals_new(conf);
+	generation->is_key_blocked = calloc(conf->nclients, sizeof(bool));
+	if (generation->base == NULL || generation->sum == NULL ||
+	    generation->is_key_blocked == NULL || !list_zones(generation) ||
 	    !create_children(generation))
 		log_error("cannot start the workers: out of memory");
 	else if ((generation->sync_status = shared_status_new(conf)) != NULL &&
@@ -223,6 +226,8 @@ generation_free(struct generation *generation, const struct listen_set *keep)
 	}
 	free(generation->children);
 	totals_free(generation->base);
+	totals_free(generation->sum);
+	free(generation->is_key_blocked);
 	free(generation->zones);
 	shared_status_free(generation->sync_status, generation->conf);
 	relay_close(&generation->relays);

@@ -1,37 +1,36 @@
 /* SPDX-License-Identifier: ISC */
 #include "parent/supervisor/parent_stats.h"
 
-#include <stdlib.h>
-
 #include "lib/base/mono.h"
+#include "parent/supervisor/availability.h"
 
 #define WRITE_INTERVAL_US 5000000 /* for stats_file */
 
-struct totals *
+const struct totals *
 parent_stats_collect(const struct supervisor *supervisor)
 {
-	const struct generation *generation;
-	struct totals *sum;
+	const struct generation *current = supervisor->current, *generation;
 
-	if (supervisor->current == NULL ||
-	    (sum = totals_new(supervisor->current->conf)) == NULL)
-		return NULL;
+	totals_clear(current->sum);
 	TAILQ_FOREACH (generation, &supervisor->env.list, link)
-		generation_sum(generation, sum, supervisor->current->conf);
-	return sum;
+		generation_sum(generation, current->sum, current->conf);
+	return current->sum;
 }
 
-struct metrics_info
-parent_stats_info(const struct supervisor *supervisor,
-    const struct availability *availability)
+void
+parent_stats_print(FILE *out, const struct supervisor *supervisor,
+    bool is_prometheus)
 {
+	const struct totals *sum = parent_stats_collect(supervisor);
+	struct availability availability =
+	    availability_assess(supervisor->current);
 	struct metrics_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = supervisor->start_time_s,
 	    .generation = supervisor->current->number,
 	    .reload_time_s = supervisor->current->serving_since_s,
 	    .now_us = mono_us(),
-	    .is_down = availability_is_down(availability),
-	    .is_key_blocked = availability->is_key_blocked,
+	    .is_down = availability_is_down(&availability),
+	    .is_key_blocked = availability.is_key_blocked,
 	    .is_reload_ok = supervisor->reload.is_ok,
 	    .is_repair_overdue =
 		leases_assess(&supervisor->leases, mono_us()) != LEASES_ON_TIME,
@@ -42,7 +41,10 @@ parent_stats_info(const struct supervisor *supervisor,
 	    .nzones = supervisor->current->nzones};
 
 	generation_read_zones(supervisor->current);
-	return info;
+	if (is_prometheus)
+		metrics_prometheus(out, supervisor->current->conf, sum, &info);
+	else
+		metrics_text(out, supervisor->current->conf, sum, &info);
 }
 
 void
@@ -58,11 +60,9 @@ parent_stats_inherit(struct supervisor *supervisor,
 void
 parent_stats_log(const struct supervisor *supervisor)
 {
-	struct totals *sum = parent_stats_collect(supervisor);
-
-	if (sum != NULL)
-		totals_log(sum, supervisor->current->conf);
-	totals_free(sum);
+	if (supervisor->current != NULL)
+		totals_log(parent_stats_collect(supervisor),
+		    supervisor->current->conf);
 }
 
 static bool
@@ -75,29 +75,16 @@ has_file(const struct supervisor *supervisor)
 void
 parent_stats_write_file(struct supervisor *supervisor)
 {
-	struct availability *availability;
-	struct metrics_info info;
-	const struct conf *conf;
-	struct totals *sum;
+	const char *path;
 	FILE *out;
 
-	if (!has_file(supervisor) ||
-	    (sum = parent_stats_collect(supervisor)) == NULL)
+	if (!has_file(supervisor))
 		return;
-	availability = availability_assess(supervisor->current);
-	if (availability == NULL) {
-		totals_free(sum);
-		return;
-	}
-	info = parent_stats_info(supervisor, availability);
-	conf = supervisor->current->conf;
-	out = out_file_begin(conf->stats_file);
+	path = supervisor->current->conf->stats_file;
+	out = out_file_begin(path);
 	if (out != NULL)
-		metrics_prometheus(out, conf, sum, &info);
-	out_file_end(&supervisor->stats_file, "stats_file", conf->stats_file,
-	    out);
-	free(availability);
-	totals_free(sum);
+		parent_stats_print(out, supervisor, true);
+	out_file_end(&supervisor->stats_file, "stats_file", path, out);
 }
 
 uint64_t

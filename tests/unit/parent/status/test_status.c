@@ -11,7 +11,6 @@
 #include "expected.h"
 #include "fake_clock.h"
 #include "parent/status/status_page.h"
-#include "parent/supervisor/parent_stats.h"
 
 #define UPTIME_S 600
 #define TICK_S 10 /* between updates, and between writes of the page */
@@ -187,17 +186,12 @@ mask(char *text, const char *before, const char *after)
 static void
 check_text(enum status_format format, const char *name)
 {
-	struct availability *availability =
-	    availability_assess(supervisor.current);
-	struct totals *sum = parent_stats_collect(&supervisor);
 	char text[EXPECTED_SIZE];
 	enum daemon_state state;
 	FILE *out = tmpfile();
 
-	assert_true(availability != NULL && sum != NULL && out != NULL);
-	state = status_print(out, &supervisor, sum, availability, format);
-	totals_free(sum);
-	free(availability);
+	assert_non_null(out);
+	state = status_print(out, &supervisor, format);
 	expected_read(out, text);
 	mask(text, "version    ", ",");
 	expected_check("parent/status", name, text);

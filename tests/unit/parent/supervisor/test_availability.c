@@ -32,6 +32,7 @@ static struct {
 	struct generation generation;
 	struct conf conf;
 	struct conf_client keys[KEYS];
+	bool is_key_blocked[KEYS];
 	struct child workers[WORKERS];
 	struct zone_health zones[WORKERS][ZONES_MAX];
 	struct sync_status sync_status[TARGETS];
@@ -175,6 +176,7 @@ build_site(void)
 		    .is_ready = true,
 		    .zones.zones = site.zones[i]};
 	site.generation.conf = &site.conf;
+	site.generation.is_key_blocked = site.is_key_blocked;
 	site.generation.children = site.workers;
 	site.generation.sync_status = site.sync_status;
 }
@@ -251,17 +253,15 @@ static void
 check_pair(const struct pair_row *row)
 {
 	bool is_blocked = row->cause != NULL;
-	struct availability *result = availability_assess(&site.generation);
+	struct availability result = availability_assess(&site.generation);
 	char cause[TEXT_SIZE];
 	struct sbuf text;
 
 	sbuf_init(&text, cause, sizeof(cause));
-	assert_non_null(result);
 	availability_list_blocked(&site.generation, add_cause, &text);
-	check_row_int(row->name, result->nworking, !is_blocked);
-	check_row_int(row->name, result->nblocked, is_blocked);
-	check_row_int(row->name, availability_is_down(result), is_blocked);
-	free(result);
+	check_row_int(row->name, result.nworking, !is_blocked);
+	check_row_int(row->name, result.nblocked, is_blocked);
+	check_row_int(row->name, availability_is_down(&result), is_blocked);
 	if (strcmp(cause, is_blocked ? row->cause : "") != 0)
 		fail_msg("row \"%s\": the cause is \"%s\"", row->name, cause);
 }
@@ -315,21 +315,19 @@ count_by_key(void *arg, const struct blocked_zone *blocked)
 static void
 check_counts(const struct site_row *row)
 {
-	struct availability *result = availability_assess(&site.generation);
+	struct availability result = availability_assess(&site.generation);
 	size_t visits[KEYS] = {0}, nblocked = 0, key;
 
-	assert_non_null(result);
 	availability_list_blocked(&site.generation, count_by_key, visits);
 	for (key = 0; key < KEYS; key++) {
 		check_row_int(row->name, visits[key], row->nblocked[key]);
-		check_row_int(row->name, result->is_key_blocked[key],
+		check_row_int(row->name, result.is_key_blocked[key],
 		    row->nblocked[key] > 0);
 		nblocked += row->nblocked[key];
 	}
-	check_row_int(row->name, result->nworking, row->nworking);
-	check_row_int(row->name, result->nblocked, nblocked);
-	check_row_int(row->name, availability_is_down(result), row->is_down);
-	free(result);
+	check_row_int(row->name, result.nworking, row->nworking);
+	check_row_int(row->name, result.nblocked, nblocked);
+	check_row_int(row->name, availability_is_down(&result), row->is_down);
 }
 
 static void
