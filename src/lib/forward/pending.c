@@ -5,18 +5,15 @@
 #include <string.h>
 
 void
-pending_init(struct pending_table *table, struct pending *entries, size_t max,
-    struct pending_bucket *buckets, size_t nbuckets)
+pending_init(struct pending_table *table, struct pending *entries, size_t max)
 {
 	size_t i;
 
 	memset(table, 0, sizeof(*table));
 	for (i = 0; i < PENDING_STATES; i++)
 		TAILQ_INIT(&table->list[i]);
-	table->buckets = buckets;
-	table->nbuckets = nbuckets;
-	for (i = 0; i < nbuckets; i++)
-		LIST_INIT(&buckets[i]);
+	for (i = 0; i < PENDING_BUCKETS; i++)
+		LIST_INIT(&table->buckets[i]);
 	for (i = 0; i < max; i++) {
 		entries[i].state = PENDING_UNUSED;
 		TAILQ_INSERT_TAIL(&table->list[PENDING_UNUSED], &entries[i],
@@ -79,10 +76,10 @@ pending_add(struct pending_table *table)
 	return pending;
 }
 
-static struct pending_bucket *
-bucket_of(const struct pending_table *table, uint16_t id)
+static size_t
+bucket_of(uint16_t id)
 {
-	return &table->buckets[id & (table->nbuckets - 1)];
+	return id % PENDING_BUCKETS;
 }
 
 bool
@@ -95,7 +92,7 @@ pending_mark_sent(struct pending_table *table, struct pending *pending,
 	pending->forward.id = id;
 	pending->times_sent++;
 	set_state(table, pending, PENDING_SENT);
-	LIST_INSERT_HEAD(bucket_of(table, id), pending, hash_link);
+	LIST_INSERT_HEAD(&table->buckets[bucket_of(id)], pending, hash_link);
 	return true;
 }
 
@@ -113,8 +110,8 @@ pending_follow(struct pending_table *table, struct pending *pending,
 	pending->sent_us = now_us;
 	pending->times_sent++;
 	set_state(table, pending, PENDING_SENT);
-	LIST_INSERT_HEAD(bucket_of(table, pending->forward.id), pending,
-	    hash_link);
+	LIST_INSERT_HEAD(&table->buckets[bucket_of(pending->forward.id)],
+	    pending, hash_link);
 }
 
 static struct pending *
@@ -133,7 +130,8 @@ search_bucket(struct pending *from, enum proto proto, uint16_t id)
 struct pending *
 pending_find(const struct pending_table *table, enum proto proto, uint16_t id)
 {
-	return search_bucket(LIST_FIRST(bucket_of(table, id)), proto, id);
+	return search_bucket(LIST_FIRST(&table->buckets[bucket_of(id)]), proto,
+	    id);
 }
 
 struct pending *

@@ -70,6 +70,9 @@ struct pending {
 TAILQ_HEAD(pending_list, pending);
 LIST_HEAD(pending_bucket, pending);
 
+/* More than twice the requests that a worker has in flight at one target. */
+#define PENDING_BUCKETS 2048
+
 /* All requests of one target. */
 struct pending_table {
 	/* FIFO, but see pending_requeue() and pending_remove(). */
@@ -77,14 +80,12 @@ struct pending_table {
 	size_t count[PENDING_STATES];
 	size_t nleaders; /* SENT requests that are no followers */
 	size_t awaited[2]; /* sent and overdue requests, by enum proto */
-	struct pending_bucket *buckets; /* by ID */
-	size_t nbuckets; /* a power of two */
+	struct pending_bucket buckets[PENDING_BUCKETS]; /* by ID */
 };
 
-/* Initializes table with caller-owned arrays of max entries and of nbuckets
- * buckets. nbuckets must be a power of two. */
+/* Initializes table with a caller-owned array of max entries. */
 void pending_init(struct pending_table *table, struct pending *entries,
-    size_t max, struct pending_bucket *buckets, size_t nbuckets);
+    size_t max);
 /* Allocates an entry at the end of the send queue; NULL if all are in use. */
 struct pending *pending_add(struct pending_table *table);
 /* Assigns a message ID and marks the request as sent. Returns false if id is in

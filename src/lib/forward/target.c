@@ -25,22 +25,16 @@ allocate_group_limits(struct target *target)
 static bool
 allocate(struct target *target)
 {
-	size_t nbuckets = 16;
-
-	while (nbuckets < 2 * target->max_inflight)
-		nbuckets *= 2;
 	target->pendings =
 	    calloc(target->max_inflight, sizeof(*target->pendings));
-	target->buckets = calloc(nbuckets, sizeof(*target->buckets));
 	target->tcp.in.cap = STREAM_FRAME_MAX;
 	target->tcp.out.cap = 2 * STREAM_FRAME_MAX;
 	target->tcp.in.buf = malloc(target->tcp.in.cap);
 	target->tcp.out.buf = malloc(target->tcp.out.cap);
-	if (target->pendings == NULL || target->buckets == NULL ||
-	    target->tcp.in.buf == NULL || target->tcp.out.buf == NULL)
+	if (target->pendings == NULL || target->tcp.in.buf == NULL ||
+	    target->tcp.out.buf == NULL)
 		return false;
-	pending_init(&target->table, target->pendings, target->max_inflight,
-	    target->buckets, nbuckets);
+	pending_init(&target->table, target->pendings, target->max_inflight);
 	/* Per ID: a job, its cancellation, and a stale cancellation. */
 	return queue_init(&target->jobs, 3 * target->max_inflight,
 		   sizeof(struct target_job)) &&
@@ -105,7 +99,6 @@ target_free(struct target *target)
 	wakeup_free(&target->wakeup);
 	free(target->group_limits);
 	free(target->pendings);
-	free(target->buckets);
 	free(target->tcp.in.buf);
 	free(target->tcp.out.buf);
 	free(target);

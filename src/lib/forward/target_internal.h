@@ -83,7 +83,6 @@ struct target {
 	struct group_limit *group_limits; /* by index in conf->sync_zones */
 	struct pending_table table;
 	struct pending *pendings;
-	struct pending_bucket *buckets;
 	struct target_tcp tcp;
 	struct target_udp udp;
 	uint64_t udp_only_until_us; /* end of the fallback to UDP */

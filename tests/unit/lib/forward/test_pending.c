@@ -8,8 +8,9 @@
 #include "check.h"
 
 #define MAX 24
+/* Few IDs in few buckets, to force collisions. */
 #define NBUCKETS 8
-#define IDS 64 /* few, to force collisions */
+#define IDS_PER_BUCKET 8
 #define STEPS 100000
 
 struct model {
@@ -20,7 +21,6 @@ struct model {
 
 static struct pending_table table;
 static struct pending entries[MAX];
-static struct pending_bucket buckets[NBUCKETS];
 static struct model model[MAX];
 static unsigned long long seed = 1;
 
@@ -82,7 +82,9 @@ static void
 send_first(long step)
 {
 	struct pending *p = first(PENDING_WAITING);
-	uint16_t id = (uint16_t)random_below(IDS);
+	unsigned bucket = random_below(NBUCKETS);
+	uint16_t id =
+	    (uint16_t)(bucket + random_below(IDS_PER_BUCKET) * PENDING_BUCKETS);
 
 	assert_ptr_equal(TAILQ_FIRST(&table.list[PENDING_WAITING]), p);
 	if (p == NULL)
@@ -124,7 +126,7 @@ test_random_operations_match_model(void **state)
 	long step;
 
 	(void)state;
-	pending_init(&table, entries, MAX, buckets, NBUCKETS);
+	pending_init(&table, entries, MAX);
 	for (step = 1; step < STEPS; step++) {
 		if (random_below(2) == 0)
 			add(step);
