@@ -67,7 +67,6 @@ target_new(const struct target_setup *setup)
 	target->worker_wakeup = setup->worker_wakeup;
 	target->id_prefix = setup->id_prefix;
 	target->udp.fd = target->tcp.fd = -1;
-	target->wakeup.fds[0] = target->wakeup.fds[1] = -1;
 	/* The first arc4random call allocates, and aborts if out of memory.
 	 * Make that call at start-up rather than during an update. */
 	target_request_refill_ids(target);

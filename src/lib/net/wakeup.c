@@ -8,21 +8,18 @@ wakeup_init(struct wakeup *wakeup)
 {
 	atomic_init(&wakeup->is_sleeping, false);
 	atomic_init(&wakeup->is_stopping, false);
-	if (sock_pipe(wakeup->fds) == -1) {
-		wakeup->fds[0] = wakeup->fds[1] = -1;
-		return false;
-	}
-	return true;
+	wakeup->is_open = sock_pipe(wakeup->fds) != -1;
+	return wakeup->is_open;
 }
 
 void
 wakeup_free(struct wakeup *wakeup)
 {
-	if (wakeup->fds[0] != -1) {
+	if (wakeup->is_open) {
 		sock_close(wakeup->fds[0]);
 		sock_close(wakeup->fds[1]);
 	}
-	wakeup->fds[0] = wakeup->fds[1] = -1;
+	wakeup->is_open = false;
 }
 
 void

@@ -14,12 +14,13 @@
 struct wakeup {
 	atomic_bool is_sleeping;
 	atomic_bool is_stopping; /* the consumer thread must exit */
+	bool is_open;
 	int fds[2]; /* the consumer polls fds[0] */
 };
 
 /* Creates the pipe of a wakeup. Returns false and sets errno on failure. */
 bool wakeup_init(struct wakeup *wakeup);
-/* Closes the pipe of a wakeup. Idempotent. */
+/* Closes the pipe of a wakeup, if it has one. A zeroed wakeup has none. */
 void wakeup_free(struct wakeup *wakeup);
 /* Wakes the consumer after one or more queue_push() calls. Thread-safe. */
 void wakeup_signal(struct wakeup *wakeup);

@@ -330,10 +330,7 @@ xfr_proxy_new(const struct conf *conf, struct addr_table *addrs)
 		thread->in.cap = sizeof(thread->in_buf);
 		thread->out.buf = thread->out_buf;
 		thread->out.cap = sizeof(thread->out_buf);
-		thread->wakeup.fds[0] = thread->wakeup.fds[1] = -1;
-	}
-	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
-		if (!wakeup_init(&proxy->threads[i].wakeup)) {
+		if (!wakeup_init(&thread->wakeup)) {
 			xfr_proxy_free(proxy);
 			return NULL;
 		}
