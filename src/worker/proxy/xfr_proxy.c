@@ -353,23 +353,18 @@ xfr_proxy_start(struct xfr_proxy *proxy)
 }
 
 void
-xfr_proxy_stop(struct xfr_proxy *proxy)
-{
-	size_t i;
-
-	for (i = 0; i < XFR_PROXY_THREADS; i++)
-		wakeup_stop(&proxy->threads[i].wakeup);
-	for (i = 0; i < XFR_PROXY_THREADS; i++)
-		thread_join(&proxy->threads[i].thread);
-}
-
-void
 xfr_proxy_free(struct xfr_proxy *proxy)
 {
 	size_t i;
 
-	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++)
+	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
+		if (proxy->threads[i].thread.is_running)
+			wakeup_stop(&proxy->threads[i].wakeup);
+	}
+	for (i = 0; proxy != NULL && i < XFR_PROXY_THREADS; i++) {
+		thread_join(&proxy->threads[i].thread);
 		wakeup_free(&proxy->threads[i].wakeup);
+	}
 	free(proxy);
 }
 

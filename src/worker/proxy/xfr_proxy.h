@@ -34,9 +34,8 @@ struct xfr_proxy *xfr_proxy_new(const struct conf *conf,
     struct addr_table *addrs);
 /* Starts the threads. Returns false and sets errno on failure. */
 bool xfr_proxy_start(struct xfr_proxy *proxy);
-/* Aborts running transfers and joins the threads. */
-void xfr_proxy_stop(struct xfr_proxy *proxy);
-/* Frees a stopped proxy, which may be NULL. */
+/* Aborts running transfers, joins the threads, and frees the proxy, which may
+ * be NULL. */
 void xfr_proxy_free(struct xfr_proxy *proxy);
 
 /*
