@@ -51,15 +51,17 @@ struct xfr_proxy {
 	struct xfr_thread threads[XFR_PROXY_THREADS];
 };
 
-/* Waits for events on fd. Returns false on timeout or shutdown. */
+/* Waits for events on fd. Returns false at until_us, even if fd is ready, and
+ * on shutdown. */
 static bool
-wait_for(struct xfr_thread *thread, int fd, short events, uint64_t us)
+wait_for(struct xfr_thread *thread, int fd, short events, uint64_t until_us)
 {
 	struct pollfd pfd[] = {{.fd = fd, .events = events},
 	    {.fd = thread->wakeup.fds[0], .events = POLLIN}};
-	uint64_t until_us = mono_us() + us;
 	bool is_stopping;
 
+	if (mono_us() >= until_us)
+		return false;
 	do {
 		wakeup_begin_wait(&thread->wakeup);
 		is_stopping = atomic_load(&thread->wakeup.is_stopping);
@@ -73,16 +75,14 @@ wait_for(struct xfr_thread *thread, int fd, short events, uint64_t us)
 static bool
 send_message(struct xfr_thread *thread, const uint8_t *wire, size_t len)
 {
-	uint64_t until_us = mono_us() + WRITE_TIMEOUT_US, now_us;
+	uint64_t until_us = mono_us() + WRITE_TIMEOUT_US;
 	enum stream_io io;
 
 	if (len == 0 || !stream_put(&thread->out, wire, len))
 		return false;
 	while ((io = stream_flush(&thread->out, thread->job.fd)) ==
 	       STREAM_AGAIN) {
-		now_us = mono_us();
-		if (now_us >= until_us || !wait_for(thread, thread->job.fd,
-					      POLLOUT, until_us - now_us))
+		if (!wait_for(thread, thread->job.fd, POLLOUT, until_us))
 			return false;
 	}
 	return io == STREAM_OK;
@@ -166,7 +166,7 @@ stream_zone(struct xfr_thread *thread, size_t target, struct hmac *hmac)
 		return "connection failed";
 	thread->in.start = thread->in.end = 0;
 	(void)stream_put(&out, request, len);
-	if (!wait_for(thread, fd, POLLOUT, CONNECT_TIMEOUT_US) ||
+	if (!wait_for(thread, fd, POLLOUT, mono_us() + CONNECT_TIMEOUT_US) ||
 	    sock_error(fd) != 0 || stream_flush(&out, fd) != STREAM_OK)
 		error = "connection failed";
 	until_us = mono_us() + timeout_us;
@@ -178,9 +178,7 @@ stream_zone(struct xfr_thread *thread, size_t target, struct hmac *hmac)
 		message = stream_next(&thread->in, &len);
 		if (message != NULL) {
 			error = forward_records(thread, message, len);
-		} else if (mono_us() >= until_us ||
-			   !wait_for(thread, fd, POLLIN,
-			       until_us - mono_us())) {
+		} else if (!wait_for(thread, fd, POLLIN, until_us)) {
 			error = "read timeout";
 		} else {
 			io = stream_fill(&thread->in, fd);
@@ -250,9 +248,7 @@ close_client(struct xfr_thread *thread, bool should_linger)
 	uint64_t until_us = mono_us() + LINGER_US;
 
 	if (should_linger && sock_shutdown_write(thread->job.fd) == 0) {
-		while (mono_us() < until_us &&
-		       wait_for(thread, thread->job.fd, POLLIN,
-			   until_us - mono_us()) &&
+		while (wait_for(thread, thread->job.fd, POLLIN, until_us) &&
 		       sock_receive(thread->job.fd, thread->in_buf,
 			   sizeof(thread->in_buf)) > 0)
 			continue;

@@ -23,12 +23,12 @@ test_late_wakeup_is_ignored(void **state)
 	wakeup_begin_wait(&c.wakeup);
 	wakeup_signal(&c.wakeup);
 	began_us = mono_us();
-	assert_false(wait_for(&c, fds[0], POLLIN, WAIT_US));
+	assert_false(wait_for(&c, fds[0], POLLIN, began_us + WAIT_US));
 	assert_true(mono_us() - began_us >= WAIT_US);
 	assert_int_equal(write(fds[1], "", 1), 1);
-	assert_true(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
+	assert_true(wait_for(&c, fds[0], POLLIN, MONO_NEVER));
 	wakeup_stop(&c.wakeup);
-	assert_false(wait_for(&c, fds[0], POLLIN, UINT32_MAX));
+	assert_false(wait_for(&c, fds[0], POLLIN, MONO_NEVER));
 	sock_close(fds[0]);
 	sock_close(fds[1]);
 	wakeup_free(&c.wakeup);
