@@ -70,7 +70,7 @@ struct health {
 /*
  * Updates the states from the reports of the current generation, and logs the
  * start and the end of each outage. Passes the states on to the generation's
- * resolver, workers and gauges. Unless must_read_zones, the states of the
+ * resolver and workers. Unless must_read_zones, the states of the
  * synced zones are read at most once per second, because each report from a
  * worker leads to a call.
  */
@@ -89,6 +89,10 @@ health_is_serving(enum target_state state)
 {
 	return state == TARGET_UP || state == TARGET_OUT_OF_SYNC;
 }
+
+/* Stores a target's state in the gauges that the parent owns. */
+void health_set_gauges(const struct target_health *target,
+    uint64_t gauge[TGAUGE_COUNT]);
 
 /* Returns the name of a state as a static string. */
 const char *health_state_name(enum target_state state);

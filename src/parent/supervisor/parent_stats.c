@@ -10,10 +10,14 @@ const struct totals *
 parent_stats_collect(const struct supervisor *supervisor)
 {
 	const struct generation *current = supervisor->current, *generation;
+	size_t i;
 
 	totals_clear(current->sum);
 	TAILQ_FOREACH (generation, &supervisor->env.list, link)
 		generation_sum(generation, current->sum, current->conf);
+	for (i = 0; i < current->conf->ntargets; i++)
+		health_set_gauges(&supervisor->health.targets[i],
+		    current->sum->targets[i].gauge);
 	return current->sum;
 }
 
@@ -45,16 +49,6 @@ parent_stats_print(FILE *out, const struct supervisor *supervisor,
 		metrics_prometheus(out, supervisor->current->conf, sum, &info);
 	else
 		metrics_text(out, supervisor->current->conf, sum, &info);
-}
-
-void
-parent_stats_inherit(struct supervisor *supervisor,
-    const struct generation *generation)
-{
-	const struct generation *old = supervisor->current;
-
-	totals_merge(generation->base, generation->conf, old->base, old->conf);
-	totals_clear(old->base);
 }
 
 void

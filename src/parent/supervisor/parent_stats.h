@@ -10,19 +10,15 @@
 
 #include "parent/supervisor/supervisor.h"
 
-/* Returns the sums of the counters of all past and present workers. They are in
- * the current generation, which must exist, until the next call. */
+/* Returns the sums of the counters of all past and present workers, and the
+ * targets' states. They are in the current generation, which must exist, until
+ * the next call. */
 const struct totals *parent_stats_collect(const struct supervisor *supervisor);
 
 /* Rereads the states of the synced zones, and prints all metrics, for
  * Prometheus or as plain text. The current generation must exist. */
 void parent_stats_print(FILE *out, const struct supervisor *supervisor,
     bool is_prometheus);
-
-/* Moves the counters of exited workers from the current generation to its
- * successor. */
-void parent_stats_inherit(struct supervisor *supervisor,
-    const struct generation *generation);
 
 /* Logs the sums of all workers' counters at level notice, unless
  * there is no current generation. */
