@@ -34,9 +34,7 @@ repair_log_record(const struct snapshot *snapshot,
     const struct finding *finding, const char *action, const char *reason)
 {
 	struct rr rr = finding_record(finding);
-	const struct snapshot_record *record =
-	    snapshot_match(snapshot_find(snapshot, &rr.owner), rr.type,
-		rr.rdata.base, rr.rdata.end);
+	const struct snapshot_record *record = snapshot_match(*snapshot, rr);
 
 	if (record != NULL)
 		rr.ttl = record->ttl;
@@ -51,8 +49,7 @@ repair_log_lease(const struct snapshot *snapshot, const struct finding *finding)
 	const char *reason = finding_reason_text(finding->reason);
 	struct rr rr = finding_record(finding);
 	struct snapshot node = snapshot_find(snapshot, &rr.owner);
-	const struct snapshot_record *own =
-	    snapshot_match(node, rr.type, rr.rdata.base, rr.rdata.end);
+	const struct snapshot_record *own = snapshot_match(node, rr);
 	size_t i;
 
 	snprintf(subject, sizeof(subject), "%s %s",

@@ -101,6 +101,15 @@ finding_address_type(const struct addr *address)
 	return address->sa.sa_family == AF_INET ? TYPE_A : TYPE_AAAA;
 }
 
+struct finding
+finding_for_lease(const struct lease *lease, bool is_ptr)
+{
+	return (struct finding){.reason = REASON_ABSENT,
+	    .type = is_ptr ? TYPE_PTR : finding_address_type(&lease->address),
+	    .host = lease->name,
+	    .address = lease->address};
+}
+
 struct rr
 finding_record(const struct finding *finding)
 {
@@ -217,10 +226,8 @@ finding_intersect(struct finding_list *list, const struct finding_list *other)
 const struct finding *
 finding_of_lease(const struct finding_list *list, const struct lease *lease)
 {
-	/* This is the first of the reasons about a record that is lacking. */
-	struct finding key = {.reason = REASON_ABSENT,
-	    .host = lease->name,
-	    .address = lease->address};
+	/* This has the first of the reasons about a record that is lacking. */
+	struct finding key = finding_for_lease(lease, false);
 	const struct finding *found = find_from(list, &key);
 
 	return found != NULL && compare_hosts(&key, found) == 0 ? found : NULL;

@@ -73,6 +73,9 @@ size_t finding_count_obsolete(const struct finding_list *list, bool is_forced);
 bool finding_has_blocked(const struct finding_list *list);
 /* Returns the type of the record that has this address: A or AAAA. */
 uint16_t finding_address_type(const struct addr *address);
+/* Returns a finding that a lease lacks its PTR record, or else its A or AAAA
+ * record. */
+struct finding finding_for_lease(const struct lease *lease, bool is_ptr);
 /* Returns the record, with class IN and TTL 0. Its RDATA points into
  * finding. */
 struct rr finding_record(const struct finding *finding);

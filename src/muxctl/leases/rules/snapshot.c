@@ -153,28 +153,26 @@ snapshot_sole(struct snapshot node, size_t target, uint16_t type)
 }
 
 const struct snapshot_record *
-snapshot_match(struct snapshot node, uint16_t type, const void *rdata,
-    size_t len)
+snapshot_match(struct snapshot snapshot, struct rr rr)
 {
-	size_t i;
+	struct snapshot node = snapshot_find(&snapshot, &rr.owner);
+	size_t len = rr.rdata.end - rr.rdata.pos, i;
 
 	for (i = 0; i < node.count; i++) {
 		const struct snapshot_record *record = &node.records[i];
 
-		if (record->type == type &&
-		    compare_octets(rdata, len, record->rdata,
-			record->rdata_len) == 0)
+		if (record->type == rr.type &&
+		    compare_octets(rr.rdata.base + rr.rdata.pos, len,
+			record->rdata, record->rdata_len) == 0)
 			return record;
 	}
 	return NULL;
 }
 
 bool
-snapshot_has(struct snapshot node, size_t target, uint16_t type,
-    const void *rdata, size_t len)
+snapshot_has(struct snapshot snapshot, size_t target, struct rr rr)
 {
-	const struct snapshot_record *record =
-	    snapshot_match(node, type, rdata, len);
+	const struct snapshot_record *record = snapshot_match(snapshot, rr);
 
-	return record != NULL && matches(record, target, type);
+	return record != NULL && matches(record, target, rr.type);
 }

@@ -45,12 +45,12 @@ size_t snapshot_count(struct snapshot node, size_t target, uint16_t type);
  * exactly one. */
 struct snapshot_record *snapshot_sole(struct snapshot node, size_t target,
     uint16_t type);
-/* Returns the record of a node with these len octets of RDATA, or NULL. */
-const struct snapshot_record *snapshot_match(struct snapshot node,
-    uint16_t type, const void *rdata, size_t len);
-/* Returns whether a target has a record with these len octets of RDATA in a
- * node. An obsolete record does not count. */
-bool snapshot_has(struct snapshot node, size_t target, uint16_t type,
-    const void *rdata, size_t len);
+/* Returns the record of a sorted snapshot, or of a node, that equals rr except
+ * for its TTL, or NULL. rr is in canonical form. */
+const struct snapshot_record *snapshot_match(struct snapshot snapshot,
+    struct rr rr);
+/* Returns whether a target has the record that snapshot_match() finds. An
+ * obsolete record does not count. */
+bool snapshot_has(struct snapshot snapshot, size_t target, struct rr rr);
 
 #endif
