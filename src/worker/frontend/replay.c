@@ -252,26 +252,14 @@ replay_check(struct replay *replay, const struct request *req,
 }
 
 void
-replay_store_response(struct replay *replay, const struct request *req,
-    enum rcode rcode, uint64_t now_s)
+replay_store_result(struct replay *replay, const struct request *req,
+    enum replay_state state, enum rcode rcode, uint64_t now_s)
 {
 	struct replay_entry *entry = find_local(replay, tag_of(replay, req));
 
 	if (entry == NULL)
 		return;
-	entry->state = REPLAY_RESPONDED;
+	entry->state = state;
 	entry->rcode = (uint8_t)rcode;
-	entry->ended_s = now_s;
-}
-
-void
-replay_store_no_response(struct replay *replay, const struct request *req,
-    uint64_t now_s)
-{
-	struct replay_entry *entry = find_local(replay, tag_of(replay, req));
-
-	if (entry == NULL)
-		return;
-	entry->state = REPLAY_NO_RESPONSE;
 	entry->ended_s = now_s;
 }

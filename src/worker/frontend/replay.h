@@ -101,13 +101,12 @@ enum replay_result replay_check(struct replay *replay,
     const struct request *req, const struct addr *source, uint64_t now_s,
     const struct replay_entry **entry);
 
-/* Caches the RCODE and signing time of the response to a REPLAY_NEW update.
- * Does nothing if the update's entry has been evicted. */
-void replay_store_response(struct replay *replay, const struct request *req,
-    enum rcode rcode, uint64_t now_s);
-/* Records that a REPLAY_NEW update has failed silently, and may be resent for
- * REPLAY_RETRY_S. Does nothing if the update's entry has been evicted. */
-void replay_store_no_response(struct replay *replay, const struct request *req,
-    uint64_t now_s);
+/*
+ * Stores how a REPLAY_NEW update has ended, unless its entry has been evicted.
+ * With REPLAY_RESPONDED, the response had rcode and was signed at now_s. With
+ * REPLAY_NO_RESPONSE, the update may be resent for REPLAY_RETRY_S.
+ */
+void replay_store_result(struct replay *replay, const struct request *req,
+    enum replay_state state, enum rcode rcode, uint64_t now_s);
 
 #endif

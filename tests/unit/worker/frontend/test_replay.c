@@ -135,7 +135,8 @@ test_retransmission_differs_from_replay(void **state)
 	assert_int_equal(check(&c, &req, "192.0.2.2:1024", NOW),
 	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(check(&c, &tcp, CLIENT, NOW), REPLAY_WRONG_SOURCE);
-	replay_store_no_response(&c.replay, &req, NOW);
+	replay_store_result(&c.replay, &req, REPLAY_NO_RESPONSE, RCODE_SERVFAIL,
+	    NOW);
 	assert_int_equal(check(&c, &req, "192.0.2.2:1024", NOW),
 	    REPLAY_WRONG_SOURCE);
 	/* After the retry interval, a duplicate counts as a replay. */
@@ -143,7 +144,8 @@ test_retransmission_differs_from_replay(void **state)
 	    REPLAY_WRONG_SOURCE);
 	assert_int_equal(check(&c, &req, CLIENT, NOW + REPLAY_RETRY_S),
 	    REPLAY_NEW);
-	replay_store_response(&c.replay, &req, RCODE_YXDOMAIN, NOW + 2);
+	replay_store_result(&c.replay, &req, REPLAY_RESPONDED, RCODE_YXDOMAIN,
+	    NOW + 2);
 	assert_int_equal(replay_check(&c.replay, &req, &client, NOW + 300, &e),
 	    REPLAY_RESEND);
 	assert_int_equal(e->rcode, RCODE_YXDOMAIN);
@@ -213,8 +215,10 @@ test_result_after_eviction_is_ignored(void **state)
 		other = message_of(5, &n, 'a', NOW + 1);
 		assert_int_equal(check(&c, &other, CLIENT, NOW), REPLAY_NEW);
 	}
-	replay_store_response(&c.replay, &req, RCODE_NOERROR, NOW);
-	replay_store_no_response(&c.replay, &req, NOW);
+	replay_store_result(&c.replay, &req, REPLAY_RESPONDED, RCODE_NOERROR,
+	    NOW);
+	replay_store_result(&c.replay, &req, REPLAY_NO_RESPONSE, RCODE_SERVFAIL,
+	    NOW);
 	for (i = 0; i < ENTRIES; i++)
 		assert_true(c.local[i].state == REPLAY_UNUSED ||
 			    c.local[i].state == REPLAY_INFLIGHT);
