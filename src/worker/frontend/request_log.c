@@ -101,9 +101,11 @@ request_log_problem(const struct conf *conf, const struct slot *slot,
 }
 
 static const char *
-response_text(const struct update *update)
+response_text(const struct conf *conf, const struct update *update)
 {
-	return update->is_silent ? "none" : rcode_text(update->rcode);
+	if (fanout_is_silent(conf, update->req, update->rcode))
+		return "none";
+	return rcode_text(update->rcode);
 }
 
 /* Returns the result of the last UPDATE that was meant for a target. */
@@ -146,7 +148,8 @@ format_update(struct sbuf *line, const struct frontend *frontend,
 		sbuf_add(line, " strategy=available");
 	else
 		sbuf_addf(line, " strategy=%u", fanout->strategy);
-	sbuf_addf(line, " rcode=%s", response_text(&slot->update));
+	sbuf_addf(line, " rcode=%s",
+	    response_text(frontend->conf, &slot->update));
 	TARGETS_FOREACH (i, req->targets) {
 		sbuf_addf(line, " %s=%s", frontend->conf->targets[i].name,
 		    outcome_text(fanout, i));
@@ -305,7 +308,7 @@ request_log_audit(struct frontend *frontend, const struct slot *slot)
 
 	if (slot->audit_size == 0)
 		return;
-	audit.rcode = response_text(&slot->update);
+	audit.rcode = response_text(frontend->conf, &slot->update);
 	TARGETS_FOREACH (i, slot->req.targets)
 		audit.results[i] = audit_result(&slot->update, i);
 	records = begin_audit(frontend, slot, &audit, client);

@@ -12,19 +12,19 @@ fanout_init(struct fanout *fanout, const struct conf *conf,
 	*fanout = (struct fanout){.strategy = route_strategy(conf, req->client),
 	    .kind = route_classify(&req->forms),
 	    .deadline_us = deadline_us};
-	fanout->is_failure_silent = fanout_is_failure_silent(conf, req);
 }
 
 bool
-fanout_is_failure_silent(const struct conf *conf, const struct request *req)
+fanout_is_silent(const struct conf *conf, const struct request *req,
+    enum rcode rcode)
 {
 	enum conf_unconfirmed unconfirmed = req->client->unconfirmed;
 
 	if (unconfirmed == UNCONFIRMED_DEFAULT)
 		unconfirmed = conf->unconfirmed;
 	/* Silence makes a UDP client retry. A TCP client would only wait. */
-	return unconfirmed == UNCONFIRMED_SILENT && !req->is_tcp &&
-	       !req->is_zone_failing;
+	return rcode == RCODE_SERVFAIL && unconfirmed == UNCONFIRMED_SILENT &&
+	       !req->is_tcp && !req->is_zone_failing;
 }
 
 void

@@ -20,7 +20,6 @@
 struct fanout {
 	unsigned strategy; /* the require_confirmation in effect for the key */
 	enum update_kind kind;
-	bool is_failure_silent; /* send no response instead of SERVFAIL */
 	uint64_t deadline_us; /* arrival plus client_deadline_ms */
 	unsigned required; /* number of confirmations needed */
 	uint64_t sent_us;
@@ -33,10 +32,10 @@ struct fanout {
  * its arrival plus client_deadline_ms. */
 void fanout_init(struct fanout *fanout, const struct conf *conf,
     const struct request *req, uint64_t deadline_us);
-/* Returns whether a failed update gets no response, rather than SERVFAIL; see
+/* Returns whether an update that has ended with rcode gets no response; see
  * "unconfirmed" in ddns-mux.conf(5). */
-bool fanout_is_failure_silent(const struct conf *conf,
-    const struct request *req);
+bool fanout_is_silent(const struct conf *conf, const struct request *req,
+    enum rcode rcode);
 /* Sets fanout->required, given the zone's targets that are not disabled. */
 void fanout_require(struct fanout *fanout, target_set enabled);
 /* Notes that the update goes to these targets, and clears previous results. */

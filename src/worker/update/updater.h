@@ -67,7 +67,6 @@ struct update {
 	 * the read has stopped waiting for. */
 	target_set slow;
 	enum rcode rcode;
-	bool is_silent; /* the client gets no response, so that it retries */
 	enum counter cause; /* reason for rejection, or STAT_NO_CAUSE */
 	bool is_coalesced; /* a retry that has got the rcode of its original */
 	unsigned ntimeouts; /* of its client: 1 for the first coalesced retry */

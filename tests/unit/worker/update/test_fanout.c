@@ -108,16 +108,18 @@ test_key_overrides_global_settings(void **state)
 	conf.require_confirmation = 2;
 	conf.unconfirmed = UNCONFIRMED_SERVFAIL;
 	fanout_init(&f, &conf, &req, DEADLINE);
-	assert_true(f.strategy == 2 && !f.is_failure_silent);
+	assert_true(f.strategy == 2 &&
+		    !fanout_is_silent(&conf, &req, RCODE_SERVFAIL));
 
 	key.require_confirmation = CONFIRM_ALL;
 	key.unconfirmed = UNCONFIRMED_SILENT;
 	fanout_init(&f, &conf, &req, DEADLINE);
-	assert_true(f.strategy == CONFIRM_ALL && f.is_failure_silent);
+	assert_true(f.strategy == CONFIRM_ALL &&
+		    fanout_is_silent(&conf, &req, RCODE_SERVFAIL));
 
 	req.is_tcp = true;
 	fanout_init(&f, &conf, &req, DEADLINE);
-	assert_false(f.is_failure_silent);
+	assert_false(fanout_is_silent(&conf, &req, RCODE_SERVFAIL));
 }
 
 int

@@ -611,7 +611,7 @@ is_silent(enum conf_unconfirmed unconfirmed, struct outcome outcome)
 	keys[0].unconfirmed = unconfirmed;
 	update = submit(ADD_PLAIN);
 	answer_update(A, outcome);
-	return update->is_silent;
+	return fanout_is_silent(&conf, update->req, update->rcode);
 }
 
 static void
