@@ -246,7 +246,6 @@ host_send(const void *data, size_t len, const struct dgram_peer *peer)
 
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 
-NEVER(bool, sock_is_nonlocal, const struct addr *a)
 NEVER(int, sock_listen_udp, const struct addr *local)
 NEVER(int, sock_listen_tcp, const struct addr *local)
 NEVER(int, sock_local_addr, int fd, struct addr *out)

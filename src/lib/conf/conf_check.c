@@ -1,8 +1,6 @@
 /* SPDX-License-Identifier: ISC */
 #include "lib/conf/conf_internal.h"
 
-#include <sys/socket.h>
-
 /* Returns the location, for diagnostics, of a member of a list's nth group. */
 static const config_setting_t *
 locate_setting(struct conf_ctx *ctx, const char *list, size_t nth,
@@ -34,22 +32,6 @@ check_listeners(struct conf_ctx *ctx, const char *name,
 	}
 }
 
-/* Tests whether an address belongs to this host by binding to it. */
-static bool
-is_local(const struct addr *host)
-{
-	struct addr addr = *host;
-	int fd = socket(addr.sa.sa_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-	bool is_bound;
-
-	if (fd == -1)
-		return false;
-	addr_set_port(&addr, 0);
-	is_bound = bind(fd, &addr.sa, addr_len(&addr)) == 0;
-	close(fd);
-	return is_bound;
-}
-
 /* Returns the listener that would receive traffic sent to target, or NULL. */
 static const struct addr *
 find_listener(const struct addr *target, const struct addr *addrs, size_t count)
@@ -60,7 +42,8 @@ find_listener(const struct addr *target, const struct addr *addrs, size_t count)
 		if (addrs[i].sa.sa_family == target->sa.sa_family &&
 		    addr_port(&addrs[i]) == addr_port(target) &&
 		    (addr_same_host(&addrs[i], target) ||
-			(addr_is_wildcard(&addrs[i]) && is_local(target))))
+			(addr_is_wildcard(&addrs[i]) &&
+			    addr_test_bind(target) == 0)))
 			return &addrs[i];
 	}
 	return NULL;

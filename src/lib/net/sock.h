@@ -21,12 +21,6 @@
  * system. FreeBSD's net.local.dgram.maxdgram can be this low by default. */
 #define SOCK_PACKET_MAX 2048
 
-/*
- * Returns whether addr is missing from the host's interfaces. A listener can
- * bind such an address (on the BSDs only as root), and receives once it is
- * added. Returns false if no socket can be opened for the test.
- */
-bool sock_is_nonlocal(const struct addr *addr);
 /* Opens a UDP listener. Returns the descriptor, or -1 with errno. */
 int sock_listen_udp(const struct addr *local);
 /* Opens a TCP listener. Returns the descriptor, or -1 with errno. */

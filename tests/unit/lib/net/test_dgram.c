@@ -95,8 +95,9 @@ test_response_source_matches_request(void **state)
 	(void)state;
 	/* On the BSDs, 127.0.0.1 is the only local address in its network. */
 	assert_true(addr_parse_bare("127.0.0.5", &other));
-	check_echo("0.0.0.0",
-	    sock_is_nonlocal(&other) ? "127.0.0.1" : "127.0.0.5");
+	check_echo("0.0.0.0", addr_test_bind(&other) == EADDRNOTAVAIL
+				  ? "127.0.0.1"
+				  : "127.0.0.5");
 	check_echo("[::]", "[::1]");
 }
 
