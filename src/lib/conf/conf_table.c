@@ -369,26 +369,13 @@ finish_target(struct conf_ctx *ctx, const config_setting_t *group, void *base)
 	target->transport = TRANSPORT_TCP;
 }
 
-static const struct conf_keyword confirmations[] = {
-    {"all", CONFIRM_ALL},
-    {"available", CONFIRM_AVAILABLE},
-    {"any", CONFIRM_ANY},
-    {NULL, 0},
-};
-
-static const struct conf_keyword unconfirmed_words[] = {
-    {"silent", UNCONFIRMED_SILENT},
-    {"servfail", UNCONFIRMED_SERVFAIL},
-    {NULL, 0},
-};
-
 static const struct conf_keyword max_records_words[] = {
     {"default", CONF_RECORDS_DEFAULT},
     {NULL, 0},
 };
 
-/* The per-key settings also accept "default". */
-static const struct conf_keyword key_confirmations[] = {
+/* Only a key accepts "default", so the global settings omit the first row. */
+static const struct conf_keyword confirmations[] = {
     {"default", CONFIRM_DEFAULT},
     {"all", CONFIRM_ALL},
     {"available", CONFIRM_AVAILABLE},
@@ -396,7 +383,7 @@ static const struct conf_keyword key_confirmations[] = {
     {NULL, 0},
 };
 
-static const struct conf_keyword key_unconfirmed_words[] = {
+static const struct conf_keyword unconfirmed_words[] = {
     {"default", UNCONFIRMED_DEFAULT},
     {"silent", UNCONFIRMED_SILENT},
     {"servfail", UNCONFIRMED_SERVFAIL},
@@ -469,7 +456,7 @@ static const struct conf_setting top[] = {
 	.min = 1,
 	.max = CONF_TARGETS_MAX,
 	.def = CONFIRM_ALL,
-	.keywords = confirmations},
+	.keywords = &confirmations[1]},
     {.name = "sync_zones",
 	.type = CONF_STRINGS,
 	ITEMS(conf, sync_zones.names, sync_zones.count),
@@ -488,7 +475,7 @@ static const struct conf_setting top[] = {
 	.type = CONF_KEYWORD,
 	FIELD(conf, unconfirmed),
 	.def = UNCONFIRMED_SILENT,
-	.keywords = unconfirmed_words},
+	.keywords = &unconfirmed_words[1]},
     {TEXT(conf, user, CONF_USER_DEFAULT), .requires_restart = true},
     {TEXT(conf, state_dir, STATE_DIR), .requires_restart = true,
 	.read = read_path},
@@ -613,12 +600,12 @@ static const struct conf_setting client[] = {
 	.min = 1,
 	.max = CONF_TARGETS_MAX,
 	.def = CONFIRM_DEFAULT,
-	.keywords = key_confirmations},
+	.keywords = confirmations},
     {.name = "unconfirmed",
 	.type = CONF_KEYWORD,
 	FIELD(conf_client, unconfirmed),
 	.def = UNCONFIRMED_DEFAULT,
-	.keywords = key_unconfirmed_words},
+	.keywords = unconfirmed_words},
 };
 
 static const struct conf_setting target[] = {
