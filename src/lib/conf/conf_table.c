@@ -425,7 +425,7 @@ _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
 	FIELD(group, array), \
 	    .count_offset = offsetof(struct group, count), \
 	    .item_size = sizeof(((struct group *)NULL)->array[0])
-/* Initialisers for a number or string stored in a field of the same name. */
+/* Initialisers for a value that is stored in a field of the same name. */
 #define NUMBER(group, field, lowest, highest, default_value) \
 	.name = #field, .type = CONF_UINT, FIELD(group, field), \
 	.min = (lowest), .max = (highest), .def = (default_value)
@@ -434,29 +434,26 @@ _Static_assert(sizeof(enum conf_unconfirmed) == sizeof(unsigned) &&
 	.name = #field, .type = CONF_STRING, FIELD(group, field), \
 	.def_text = default_value
 
+#define KEYWORD(group, field, words, default_value) \
+	.name = #field, .type = CONF_KEYWORD, FIELD(group, field), \
+	.keywords = (words), .def = (default_value)
+
+#define KEYWORD_OR_COUNT(group, field, words, highest, default_value) \
+	.name = #field, .type = CONF_KEYWORD_OR_UINT, FIELD(group, field), \
+	.keywords = (words), .min = 1, .max = (highest), \
+	.def = (default_value)
+
+#define LISTENERS(field) \
+	.name = #field, .type = CONF_STRINGS, ITEMS(conf, field, n##field), \
+	.is_inline = true, .max = CONF_LISTEN_MAX, .read = read_listener, \
+	.text = address_text
+
 static const struct conf_setting top[] = {
     /* General */
-    {.name = "listen_udp",
-	.type = CONF_STRINGS,
-	ITEMS(conf, listen_udp, nlisten_udp),
-	.is_inline = true,
-	.max = CONF_LISTEN_MAX,
-	.read = read_listener,
-	.text = address_text},
-    {.name = "listen_tcp",
-	.type = CONF_STRINGS,
-	ITEMS(conf, listen_tcp, nlisten_tcp),
-	.is_inline = true,
-	.max = CONF_LISTEN_MAX,
-	.read = read_listener,
-	.text = address_text},
-    {.name = "require_confirmation",
-	.type = CONF_KEYWORD_OR_UINT,
-	FIELD(conf, require_confirmation),
-	.min = 1,
-	.max = CONF_TARGETS_MAX,
-	.def = CONFIRM_ALL,
-	.keywords = &confirmations[1]},
+    {LISTENERS(listen_udp)},
+    {LISTENERS(listen_tcp)},
+    {KEYWORD_OR_COUNT(conf, require_confirmation, &confirmations[1],
+	CONF_TARGETS_MAX, CONFIRM_ALL)},
     {.name = "sync_zones",
 	.type = CONF_STRINGS,
 	ITEMS(conf, sync_zones.names, sync_zones.count),
@@ -471,11 +468,7 @@ static const struct conf_setting top[] = {
 	.read = read_target_name,
 	.text = target_name_text},
     {NUMBER(conf, client_deadline_ms, 10, 60000, 400)},
-    {.name = "unconfirmed",
-	.type = CONF_KEYWORD,
-	FIELD(conf, unconfirmed),
-	.def = UNCONFIRMED_SILENT,
-	.keywords = &unconfirmed_words[1]},
+    {KEYWORD(conf, unconfirmed, &unconfirmed_words[1], UNCONFIRMED_SILENT)},
     {TEXT(conf, user, CONF_USER_DEFAULT), .requires_restart = true},
     {TEXT(conf, state_dir, STATE_DIR), .requires_restart = true,
 	.read = read_path},
@@ -488,11 +481,7 @@ static const struct conf_setting top[] = {
     {.name = "allow_world_readable_secrets",
 	.type = CONF_BOOL,
 	FIELD(conf, allow_world_readable_secrets)},
-    {.name = "log_level",
-	.type = CONF_KEYWORD,
-	FIELD(conf, log_level),
-	.def = LEVEL_NOTICE,
-	.keywords = log_levels},
+    {KEYWORD(conf, log_level, log_levels, LEVEL_NOTICE)},
     {.name = "audit_log", .type = CONF_BOOL, FIELD(conf, audit_log)},
     /* Capacity */
     {NUMBER(conf, workers, 1, CONF_WORKERS_MAX, 1)},
@@ -501,11 +490,8 @@ static const struct conf_setting top[] = {
     {NUMBER(conf, replay_cache_size, 1024, 4194304, 65536),
 	.requires_restart = true},
     /* Abuse protection */
-    {.name = "allow_unsigned_queries",
-	.type = CONF_KEYWORD,
-	FIELD(conf, allow_unsigned_queries),
-	.def = UNSIGNED_QUERIES_CLIENTS,
-	.keywords = unsigned_queries_words},
+    {KEYWORD(conf, allow_unsigned_queries, unsigned_queries_words,
+	UNSIGNED_QUERIES_CLIENTS)},
     {NUMBER(conf, rate_limit, 1, 1000000, 100)},
     {NUMBER(conf, max_tcp_clients_per_source, 1, 10000, 10)},
     /* Keys and targets: printed last, because they are long */
@@ -587,25 +573,11 @@ static const struct conf_setting client[] = {
 	.def_text = CONF_UNSET_LIST,
 	.read = read_source,
 	.text = source_text},
-    {.name = "max_records",
-	.type = CONF_KEYWORD_OR_UINT,
-	FIELD(conf_client, max_records),
-	.min = 1,
-	.max = UINT16_MAX,
-	.def = CONF_RECORDS_DEFAULT,
-	.keywords = max_records_words},
-    {.name = "require_confirmation",
-	.type = CONF_KEYWORD_OR_UINT,
-	FIELD(conf_client, require_confirmation),
-	.min = 1,
-	.max = CONF_TARGETS_MAX,
-	.def = CONFIRM_DEFAULT,
-	.keywords = confirmations},
-    {.name = "unconfirmed",
-	.type = CONF_KEYWORD,
-	FIELD(conf_client, unconfirmed),
-	.def = UNCONFIRMED_DEFAULT,
-	.keywords = unconfirmed_words},
+    {KEYWORD_OR_COUNT(conf_client, max_records, max_records_words, UINT16_MAX,
+	CONF_RECORDS_DEFAULT)},
+    {KEYWORD_OR_COUNT(conf_client, require_confirmation, confirmations,
+	CONF_TARGETS_MAX, CONFIRM_DEFAULT)},
+    {KEYWORD(conf_client, unconfirmed, unconfirmed_words, UNCONFIRMED_DEFAULT)},
 };
 
 static const struct conf_setting target[] = {
@@ -633,11 +605,7 @@ static const struct conf_setting target[] = {
 	.type = CONF_BOOL,
 	FIELD(conf_target, tsig.is_unsigned)},
     {NUMBER(conf_target, timeout_ms, 10, 60000, CONF_TIMEOUT_DEFAULT_MS)},
-    {.name = "transport",
-	.type = CONF_KEYWORD,
-	FIELD(conf_target, transport),
-	.def = TRANSPORT_AUTO,
-	.keywords = transports},
+    {KEYWORD(conf_target, transport, transports, TRANSPORT_AUTO)},
     ZONES(conf_target),
 };
 
