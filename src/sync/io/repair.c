@@ -4,6 +4,7 @@
 #include <assert.h>
 
 #include "lib/base/mono.h"
+#include "lib/dns/rdata.h"
 #include "lib/dns/text.h"
 
 #define SOA_TIMERS_LEN 16 /* the fields after SERIAL (RFC 1035 3.3.13) */
@@ -56,24 +57,17 @@ repair_serial(struct session *session, size_t target, const struct rr *soa,
     uint32_t serial)
 {
 	uint8_t rdata[2 * NAME_LEN_MAX + sizeof(serial) + SOA_TIMERS_LEN];
-	struct name mname, rname;
 	struct rr rr = *soa;
-	const uint8_t *timers;
 	struct wr writer;
 
-	name_read(&rr.rdata, &mname);
-	name_read(&rr.rdata, &rname);
-	(void)rd_u32(&rr.rdata);
-	timers = rd_bytes(&rr.rdata, SOA_TIMERS_LEN);
-	/* Reject a truncated SOA record. */
-	if (timers == NULL)
-		return RCODE_FORMERR;
 	wr_init(&writer, rdata, sizeof(rdata));
-	name_write(&writer, &mname);
-	name_write(&writer, &rname);
-	wr_u32(&writer, serial);
-	wr_bytes(&writer, timers, SOA_TIMERS_LEN);
+	rdata_write(&writer, TYPE_SOA, soa->rdata);
+	/* Reject a malformed SOA record. */
+	if (!wr_ok(&writer))
+		return RCODE_FORMERR;
 	rd_init(&rr.rdata, rdata, writer.pos);
+	writer.pos -= sizeof(serial) + SOA_TIMERS_LEN;
+	wr_u32(&writer, serial);
 	rr.owner = *session->zone;
 	builder_add(session_request(session, OPCODE_UPDATE), MSG_UPDATE, &rr);
 	return session_exchange(session, target);
