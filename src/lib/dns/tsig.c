@@ -47,44 +47,35 @@ tsig_begin_mac(struct hmac *hmac, const struct mac *prior)
 	       hmac_add(hmac, prior->data, prior->len);
 }
 
-/* The TSIG variables (RFC 8945 4.3.3). */
-struct variables {
-	const struct name *key;
-	const struct name *alg;
-	uint64_t time_signed;
-	uint16_t fudge_s;
-	uint16_t error;
-	uint16_t other_len;
-	const uint8_t *other;
-};
-
 /*
  * Computes the MAC over the request MAC, the message without its TSIG record,
- * and the variables (RFC 8945 4.3). header replaces the first 12 octets of
- * wire, so that the message need not be modified.
+ * and the variables (RFC 8945 4.3), which end with the Other Data. header
+ * replaces the first 12 octets of wire, so that the message need not be
+ * modified.
  */
 static bool
-compute_mac(struct hmac *hmac, const struct mac *request, const uint8_t *wire,
-    size_t len, const uint8_t header[DNS_HEADER_LEN],
-    const struct variables *variables, uint8_t mac[HMAC_MAC_MAX])
+compute_mac(const struct tsig_params *params,
+    const uint8_t header[DNS_HEADER_LEN], const uint8_t *wire, size_t len,
+    const uint8_t *other, uint16_t other_len, uint8_t mac[HMAC_MAC_MAX])
 {
+	struct hmac *hmac = params->hmac;
 	uint8_t vars[VARIABLES_MAX];
 	struct wr writer;
 
 	wr_init(&writer, vars, sizeof(vars));
-	name_write(&writer, variables->key);
+	name_write(&writer, params->key);
 	wr_u16(&writer, CLASS_ANY);
 	wr_u32(&writer, 0);
-	name_write(&writer, variables->alg);
-	wr_u48(&writer, variables->time_signed);
-	wr_u16(&writer, variables->fudge_s);
-	wr_u16(&writer, variables->error);
-	wr_u16(&writer, variables->other_len);
-	return wr_ok(&writer) && tsig_begin_mac(hmac, request) &&
+	name_write(&writer, params->alg);
+	wr_u48(&writer, params->time_signed);
+	wr_u16(&writer, params->fudge_s);
+	wr_u16(&writer, params->error);
+	wr_u16(&writer, other_len);
+	return wr_ok(&writer) && tsig_begin_mac(hmac, params->request) &&
 	       hmac_add(hmac, header, DNS_HEADER_LEN) &&
 	       hmac_add(hmac, wire + DNS_HEADER_LEN, len - DNS_HEADER_LEN) &&
 	       hmac_add(hmac, vars, writer.pos) &&
-	       hmac_add(hmac, variables->other, variables->other_len) &&
+	       (other_len == 0 || hmac_add(hmac, other, other_len)) &&
 	       hmac_end(hmac, mac);
 }
 
@@ -105,9 +96,13 @@ enum tsig_result
 tsig_verify(const uint8_t *wire, size_t start, const struct tsig *tsig,
     const struct tsig_policy *policy)
 {
-	const struct variables variables = {&tsig->key, &tsig->alg,
-	    tsig->time_signed, tsig->fudge_s, tsig->error, tsig->other_len,
-	    tsig->other};
+	const struct tsig_params params = {.key = &tsig->key,
+	    .alg = &tsig->alg,
+	    .hmac = policy->hmac,
+	    .request = policy->request,
+	    .time_signed = tsig->time_signed,
+	    .fudge_s = tsig->fudge_s,
+	    .error = (enum tsig_error)tsig->error};
 	uint64_t now = policy->now_s, then = tsig->time_signed;
 	uint64_t skew_s = now > then ? now - then : then - now;
 	uint8_t header[DNS_HEADER_LEN], mac[HMAC_MAC_MAX];
@@ -119,8 +114,8 @@ tsig_verify(const uint8_t *wire, size_t start, const struct tsig *tsig,
 	    tsig->mac_len < policy->alg->mac_min)
 		return TSIG_FORMERR;
 	tsig_signed_header(wire, tsig, header);
-	if (!compute_mac(policy->hmac, policy->request, wire, start, header,
-		&variables, mac))
+	if (!compute_mac(&params, header, wire, start, tsig->other,
+		tsig->other_len, mac))
 		return TSIG_FAILED;
 	if (!hmac_is_equal(mac, tsig->mac, tsig->mac_len))
 		return TSIG_BADSIG;
@@ -174,9 +169,6 @@ void
 tsig_write(struct wr *writer, const struct tsig_params *params, struct mac *mac)
 {
 	uint8_t other[TSIG_OTHER_TIME_LEN];
-	struct variables variables = {params->key, params->alg,
-	    params->time_signed, params->fudge_s, (uint16_t)params->error,
-	    other_len(params), other};
 	struct wr ow;
 
 	mac->len = params->hmac != NULL ? params->mac_len : 0;
@@ -185,8 +177,8 @@ tsig_write(struct wr *writer, const struct tsig_params *params, struct mac *mac)
 	if (!wr_ok(writer) || !wr_ok(&ow) || writer->pos < DNS_HEADER_LEN ||
 	    mac->len > HMAC_MAC_MAX ||
 	    (mac->len > 0 &&
-		!compute_mac(params->hmac, params->request, writer->base,
-		    writer->pos, writer->base, &variables, mac->data))) {
+		!compute_mac(params, writer->base, writer->base, writer->pos,
+		    other, other_len(params), mac->data))) {
 		writer->failed = true;
 		return;
 	}
