@@ -253,7 +253,7 @@ run_pass(struct sync_zone *zone)
 	    find_triggers(zone, zone->targets & sync->session->usable);
 	struct schedule_next next =
 	    schedule_next(&zone->schedule, &triggers, pass.start_us);
-	/* Only sync_request_limited() has asked for this pass. */
+	/* Only a limited request has asked for this pass. */
 	bool is_limited = sync->served_us >= zone->schedule.compared_us &&
 			  sync->requested_us < zone->schedule.compared_us;
 	char zone_text[NAME_TEXT_MAX];
