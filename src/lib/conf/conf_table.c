@@ -97,18 +97,17 @@ read_target_source(struct conf_ctx *ctx, const config_setting_t *value,
     void *field)
 {
 	const char *text = config_setting_get_string(value);
-	struct prefix prefix;
+	struct addr addr;
 
 	if (text[0] == '\0')
 		return;
-	if (strchr(text, '/') != NULL || !prefix_parse(text, &prefix) ||
-	    addr_is_wildcard(&prefix.addr))
+	if (!addr_parse_bare(text, &addr) || addr_is_wildcard(&addr))
 		conf_diag_error(ctx, value,
 		    "invalid source_address \"%s\": expected e.g. "
 		    "\"192.0.2.10\" or \"2001:db8::10\"",
 		    text);
 	else
-		memcpy(field, &prefix.addr, sizeof(prefix.addr));
+		memcpy(field, &addr, sizeof(addr));
 	check_scope(ctx, value, field, "fe80::1%eth0");
 }
 
