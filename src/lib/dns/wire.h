@@ -32,23 +32,19 @@ struct wr {
 	bool failed;
 };
 
-/* Starts reading len bytes at buf. */
-static inline void
-rd_init(struct rd *reader, const uint8_t *buf, size_t len)
-{
-	reader->base = buf;
-	reader->pos = 0;
-	reader->end = len;
-	reader->steps_left = NULL;
-	reader->failed = false;
-}
-
 /* Returns a cursor for the octets of a message from offset start up to offset
  * end, which is not below start. Names there can point to earlier octets. */
 static inline struct rd
 rd_range(const uint8_t *wire, size_t start, size_t end)
 {
 	return (struct rd){.base = wire, .pos = start, .end = end};
+}
+
+/* Starts reading len bytes at buf. */
+static inline void
+rd_init(struct rd *reader, const uint8_t *buf, size_t len)
+{
+	*reader = rd_range(buf, 0, len);
 }
 
 /* Returns whether all reads have succeeded. */

@@ -62,13 +62,12 @@ enum counter
 name_table_add(struct name_table *table, struct update *update)
 {
 	const struct msg *msg = &update->req->msg;
+	struct rd reader = rd_range(update->req->data, msg->prereq_start,
+	    msg->additional_start);
 	struct rr rr;
-	struct rd reader;
 
 	if (!reserve_entries(table, update))
 		return STAT_INFLIGHT_LIMIT;
-	rd_init(&reader, update->req->data, msg->additional_start);
-	reader.pos = msg->prereq_start;
 	while (!rd_at_end(&reader)) {
 		enum msg_section section =
 		    reader.pos < msg->update_start ? MSG_PREREQ : MSG_UPDATE;
