@@ -27,7 +27,7 @@ start_transfer(void)
 	static struct name zone;
 	static struct hmac *hmac;
 	struct fuzz_env *w = fuzz_env();
-	uint8_t data[XFR_REQUEST_SIZE];
+	uint8_t data[DNS_MSG_MAX];
 
 	if (hmac == NULL) {
 		hmac = fuzz_hmac(w->target_keys[0]);
@@ -35,7 +35,7 @@ start_transfer(void)
 	}
 	FUZZ_CHECK(xfr_in_start(&x, &zone, &w->conf.targets[0].tsig, hmac, ID,
 		       FUZZ_NOW, data) != 0);
-	build_stream_init(&server, &x.request);
+	build_stream_init(&server, &x.sent.mac);
 	diff = (struct diff){.zone = &zone};
 }
 

@@ -4,7 +4,6 @@
 #include <string.h>
 
 #include "lib/dns/rdata.h"
-#include "lib/forward/forward.h"
 
 static bool
 fail(struct xfr_in *transfer, const char *error)
@@ -24,9 +23,14 @@ fail_record(struct xfr_in *transfer, const struct rr *rr, const char *error)
 size_t
 xfr_in_start(struct xfr_in *transfer, const struct name *zone,
     const struct conf_tsig *tsig, struct hmac *hmac, uint16_t id,
-    uint64_t now_s, uint8_t wire[XFR_REQUEST_SIZE])
+    uint64_t now_s, uint8_t wire[DNS_MSG_MAX])
 {
-	struct wr writer;
+	const struct request query = {
+	    .msg = {.flags = DNS_OPCODE_FLAGS(OPCODE_QUERY),
+		.counts[MSG_QUESTION] = 1,
+		.zone = *zone,
+		.zone_type = TYPE_AXFR,
+		.zone_class = CLASS_IN}};
 
 	transfer->state = XFR_REQUESTED;
 	transfer->error = NULL;
@@ -37,19 +41,9 @@ xfr_in_start(struct xfr_in *transfer, const struct name *zone,
 	transfer->zone = zone;
 	transfer->tsig = tsig;
 	transfer->hmac = hmac;
-	transfer->id = id;
+	transfer->sent = (struct forward_state){.id = id, .time_signed = now_s};
 	transfer->nrecords = 0;
-	wr_init(&writer, wire, XFR_REQUEST_SIZE);
-	wr_u16(&writer, id);
-	wr_u16(&writer, DNS_OPCODE_FLAGS(OPCODE_QUERY));
-	wr_u16(&writer, 1);
-	wr_u16(&writer, 0);
-	wr_u32(&writer, 0);
-	name_write(&writer, zone);
-	wr_u16(&writer, TYPE_AXFR);
-	wr_u16(&writer, CLASS_IN);
-	forward_sign(&writer, tsig, hmac, now_s, &transfer->request);
-	return wr_ok(&writer) ? writer.pos : 0;
+	return forward_write(&query, tsig, hmac, &transfer->sent, wire);
 }
 
 static bool
@@ -60,7 +54,7 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 	    .alg = transfer->tsig->alg,
 	    .mac_min = transfer->tsig->mac_min,
 	    .max_fudge_s = UINT16_MAX,
-	    .request = &transfer->request,
+	    .request = &transfer->sent.mac,
 	    .now_s = now_s};
 	enum tsig_result result;
 
@@ -105,7 +99,7 @@ verify(struct xfr_in *transfer, const uint8_t *wire, size_t len,
 static bool
 matches_query(const struct xfr_in *transfer, const struct msg *msg)
 {
-	if (msg->id != transfer->id || (msg->flags & DNS_FLAG_QR) == 0 ||
+	if (msg->id != transfer->sent.id || (msg->flags & DNS_FLAG_QR) == 0 ||
 	    DNS_OPCODE(msg->flags) != OPCODE_QUERY)
 		return false;
 	if (msg->counts[MSG_QUESTION] == 0)

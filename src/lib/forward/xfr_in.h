@@ -19,9 +19,10 @@
 #include "lib/dns/dns.h"
 #include "lib/dns/msg.h"
 #include "lib/dns/tsig_stream.h"
+#include "lib/forward/forward.h"
 #include "lib/forward/signing.h"
 
-/* The size in bytes of a buffer for a signed AXFR query. */
+/* No signed AXFR query has more bytes. */
 #define XFR_REQUEST_SIZE 1024
 /* Maximum size of a transfer in bytes: about 200 million records. */
 #define XFR_SIZE_MAX ((uint64_t)8 << 30)
@@ -54,8 +55,7 @@ struct xfr_in {
 	const struct name *zone;
 	const struct conf_tsig *tsig;
 	struct hmac *hmac;
-	uint16_t id;
-	struct mac request;
+	struct forward_state sent; /* the query */
 	struct tsig_stream stream;
 
 	/* State of the current response. */
@@ -73,7 +73,7 @@ struct xfr_in {
  */
 size_t xfr_in_start(struct xfr_in *transfer, const struct name *zone,
     const struct conf_tsig *tsig, struct hmac *hmac, uint16_t id,
-    uint64_t now_s, uint8_t wire[XFR_REQUEST_SIZE]);
+    uint64_t now_s, uint8_t wire[DNS_MSG_MAX]);
 /*
  * Validates the next response of a transfer, and verifies its TSIG at Unix time
  * now_s (RFC 5936 2.2, RFC 8945 5.3.1). Read all of its records before

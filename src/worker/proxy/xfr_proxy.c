@@ -149,7 +149,7 @@ stream_zone(struct xfr_thread *thread, size_t target, struct hmac *hmac)
 	uint64_t timeout_us =
 	    (uint64_t)target_conf->timeout_ms * 1000 * READ_TIMEOUT_FACTOR;
 	uint64_t until_us, sent = thread->out.sent;
-	uint8_t request[XFR_REQUEST_SIZE];
+	uint8_t *request = thread->in_buf; /* free until the response */
 	const char *error = NULL;
 	const uint8_t *message;
 	enum stream_io io;

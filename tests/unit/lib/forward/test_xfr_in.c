@@ -138,7 +138,7 @@ start_transfer(void)
 {
 	static struct name zone;
 	static struct xfr_in x;
-	uint8_t wire[XFR_REQUEST_SIZE];
+	uint8_t wire[DNS_MSG_MAX];
 	struct msg m;
 	size_t len;
 
@@ -147,7 +147,7 @@ start_transfer(void)
 	assert_int_equal(msg_parse(wire, len, &m), MSG_OK);
 	assert_true(m.id == 0xabcd && m.flags == 0 && m.tsig_start != 0);
 	assert_true(name_eq(&m.zone, &zone) && m.zone_type == TYPE_AXFR);
-	build_stream_init(&server, &x.request);
+	build_stream_init(&server, &x.sent.mac);
 	return &x;
 }
 
@@ -273,7 +273,7 @@ static void
 test_unsigned_target_is_supported(void **state)
 {
 	static const struct conf_tsig none = {.is_unsigned = true};
-	uint8_t wire[XFR_REQUEST_SIZE];
+	uint8_t wire[DNS_MSG_MAX];
 	struct xfr_in *x = start_transfer();
 	const struct name *zone = x->zone;
 	char text[TEXT_MAX];

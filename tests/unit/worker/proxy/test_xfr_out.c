@@ -76,7 +76,7 @@ test_zone_round_trips(void **state)
 	const struct rr text =
 	    make_rr("a.b.example.test", 0xff00, "", TEXT_LEN);
 	const unsigned want = 1000;
-	uint8_t query_wire[XFR_REQUEST_SIZE];
+	uint8_t query_wire[DNS_MSG_MAX];
 	struct request query;
 	unsigned i, n = 0, messages = 0;
 	struct rr soa;
