@@ -106,9 +106,7 @@ void
 builder_copy_section(struct builder *builder, const uint8_t *wire,
     const struct msg *msg, enum msg_section section)
 {
-	struct rd records = rd_range(wire,
-	    section == MSG_PREREQ ? msg->prereq_start : msg->update_start,
-	    section == MSG_PREREQ ? msg->update_start : msg->additional_start);
+	struct rd records = msg_records(wire, msg, section);
 	struct rr rr;
 
 	while (rr_read(&records, &rr))

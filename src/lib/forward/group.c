@@ -6,12 +6,6 @@
 
 #include "lib/dns/builder.h"
 
-static struct rd
-open_updates(const struct request *write)
-{
-	return rd_range(write->data, write->msg.update_start, write->len);
-}
-
 /* Reads the next record of a message that the daemon has built. Returns false
  * after the last. */
 static bool
@@ -27,8 +21,7 @@ next_record(struct rd *reader, struct rr *rr)
 void
 group_mark_write(struct request *write)
 {
-	struct rd reader = rd_range(write->data, write->msg.prereq_start,
-	    write->msg.update_start);
+	struct rd reader = msg_records(write->data, &write->msg, MSG_PREREQ);
 	struct rr guard;
 
 	rr_read(&reader, &guard);
@@ -67,7 +60,7 @@ group_is_compatible(const struct request *one, const struct request *other)
 void
 group_measure(const struct request *write, struct group_size *size)
 {
-	struct rd reader = open_updates(write);
+	struct rd reader = msg_records(write->data, &write->msg, MSG_UPDATE);
 	struct rr rr;
 
 	while (next_record(&reader, &rr))
@@ -182,7 +175,8 @@ group_build(struct group *group)
 	}
 	for (i = 0; i < group->nmembers; i++)
 		copy_records(&builder, MSG_UPDATE,
-		    open_updates(group->members[i]));
+		    msg_records(group->members[i]->data,
+			&group->members[i]->msg, MSG_UPDATE));
 	group->req = (struct request){.data = group->buf};
 	group->req.len = builder_end(&builder, &group->req.msg);
 	return group->req.len > 0 ? &group->req : NULL;

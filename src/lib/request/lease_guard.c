@@ -18,8 +18,7 @@ needs_guard(uint16_t type)
 static unsigned
 add_guards(struct builder *builder, const struct request *req)
 {
-	struct rd updates = rd_range(req->data, req->msg.update_start,
-	    req->msg.additional_start);
+	struct rd updates = msg_records(req->data, &req->msg, MSG_UPDATE);
 	struct rr guard = {.type = TYPE_DHCID, .class = CLASS_NONE}, rr;
 	unsigned count = 0;
 
@@ -65,8 +64,7 @@ lease_guard_add(struct request *req, uint8_t *data, uint8_t *scratch)
 struct rd
 lease_guard_records(const struct request *req)
 {
-	struct rd prereqs =
-	    rd_range(req->data, req->msg.prereq_start, req->msg.update_start);
+	struct rd prereqs = msg_records(req->data, &req->msg, MSG_PREREQ);
 	struct rr rr;
 	unsigned i;
 

@@ -260,8 +260,7 @@ begin_audit(struct frontend *frontend, const struct slot *slot,
 	    (unsigned long long)req->id);
 	snprintf(client, CLIENT_TEXT_MAX, "%s/%s",
 	    addr_text(&slot->origin.from, addr), req->is_tcp ? "tcp" : "udp");
-	return rd_range(req->data, req->msg.update_start,
-	    req->msg.additional_start);
+	return msg_records(req->data, &req->msg, MSG_UPDATE);
 }
 
 enum counter
