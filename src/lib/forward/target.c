@@ -62,8 +62,6 @@ target_new(const struct target_setup *setup)
 	window_init(&target->window,
 	    (unsigned)(WINDOW_MAX / setup->conf->workers));
 	target->timeout_us = (uint64_t)target_conf->timeout_ms * 1000;
-	target->client_timeout_us =
-	    (uint64_t)setup->conf->client_deadline_ms * 1000;
 	target->worker_wakeup = setup->worker_wakeup;
 	target->id_prefix = setup->id_prefix;
 	target->udp.fd = target->tcp.fd = -1;

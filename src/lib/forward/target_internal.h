@@ -56,7 +56,6 @@ struct target {
 	size_t index; /* into conf->targets and addrs */
 	size_t max_inflight;
 	uint64_t timeout_us; /* the target's timeout_ms */
-	uint64_t client_timeout_us; /* client_deadline_ms */
 	struct wakeup *worker_wakeup;
 	const char *id_prefix;
 

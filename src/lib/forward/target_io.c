@@ -224,9 +224,10 @@ send_waiting(struct target *target)
 static uint64_t
 overdue_us(const struct target *target, const struct pending *pending)
 {
-	return pending->sent_us + (pending->proto == PROTO_UDP
-					  ? UDP_RETRANSMIT_US
-					  : target->client_timeout_us);
+	if (pending->proto == PROTO_UDP)
+		return pending->sent_us + UDP_RETRANSMIT_US;
+	return pending->sent_us +
+	       target->conf->client_deadline_ms * UINT64_C(1000);
 }
 
 /* Returns when a queued request fails. */
