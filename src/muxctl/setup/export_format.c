@@ -33,14 +33,14 @@ add_addrs(struct sbuf *out, const struct export_data *data,
 		    addr_host_text(&data->addrs[i], text));
 }
 
-/* Appends a quoted name between two texts. */
-static void
-add_name(struct sbuf *out, const char *before, const struct name *name,
-    enum setup_quoting quoting, const char *after)
+/* Returns a name that needs no more escapes in the quotes of a shell, BIND or
+ * Knot, and cannot be mistaken for an option. The next call overwrites it. */
+static const char *
+literal(const struct name *name)
 {
-	sbuf_add(out, before);
-	setup_text_add_name(out, name, quoting);
-	sbuf_add(out, after);
+	static char text[NAME_TEXT_MAX];
+
+	return name_format(name, NAME_LITERAL, text);
 }
 
 /* PowerDNS */
@@ -57,19 +57,17 @@ export_format_powerdns(struct sbuf *out, const struct export_data *data)
 		      "secret.\n"
 		      "set -efu\n"
 		      "{ # Nothing runs if the closing brace is cut off.\n\n");
-	if (data->key->is_unsigned) {
+	if (data->key->is_unsigned)
 		sbuf_add(out, "key=\n");
-	} else {
-		add_name(out, "key=", &data->key->name, QUOTING_SHELL, "\n");
-		sbuf_addf(out, "algorithm=%s\nsecret='%s'\n",
-		    data->key->alg->text, data->secret);
-	}
+	else
+		sbuf_addf(out, "key='%s'\nalgorithm=%s\nsecret='%s'\n",
+		    literal(&data->key->name), data->key->alg->text,
+		    data->secret);
 	sbuf_add(out, "addresses='");
 	add_addrs(out, data, " ");
 	sbuf_add(out, "'\nset --");
 	for (i = 0; i < data->zones.count; i++)
-		add_name(out, " \\\n  ", &data->zones.names[i], QUOTING_SHELL,
-		    "");
+		sbuf_addf(out, " \\\n  '%s'", literal(&data->zones.names[i]));
 	sbuf_addf(out, "\n\n%s\nmain \"$@\" </dev/null\n}\n",
 	    export_format_powerdns_sh);
 }
@@ -94,7 +92,7 @@ add_bind_zone(struct sbuf *out, const struct export_data *data,
 {
 	const struct name *key = &data->key->name;
 
-	add_name(out, "#\n# zone ", zone, QUOTING_DNS, " {\n");
+	sbuf_addf(out, "#\n# zone \"%s\" {\n", literal(zone));
 	if (data->key->is_unsigned) {
 		sbuf_add(out, "#     allow-update { ");
 		add_addrs(out, data, "; ");
@@ -102,10 +100,11 @@ add_bind_zone(struct sbuf *out, const struct export_data *data,
 		add_addrs(out, data, "; ");
 		sbuf_add(out, "; };\n");
 	} else {
-		add_name(out, "#     update-policy { grant ", key, QUOTING_DNS,
-		    " zonesub ANY; };\n");
-		add_name(out, "#     allow-transfer { key ", key, QUOTING_DNS,
-		    "; };\n");
+		sbuf_addf(out,
+		    "#     update-policy { grant \"%s\" zonesub ANY; };\n",
+		    literal(key));
+		sbuf_addf(out, "#     allow-transfer { key \"%s\"; };\n",
+		    literal(key));
 	}
 	sbuf_add(out, "#     check-integrity no;\n"
 		      "#     check-names ignore;\n"
@@ -120,7 +119,7 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 	if (!data->key->is_unsigned) {
 		sbuf_add(out, "# Include this file in named.conf. Give it the "
 			      "group of named, and mode 640.\n");
-		add_name(out, "key ", &data->key->name, QUOTING_DNS, " {\n");
+		sbuf_addf(out, "key \"%s\" {\n", literal(&data->key->name));
 		sbuf_addf(out, "    algorithm %s;\n    secret \"%s\";\n};\n\n",
 		    data->key->alg->text, data->secret);
 	}
@@ -138,43 +137,32 @@ export_format_bind(struct sbuf *out, const struct export_data *data)
 	"rules.\n" \
 	"# Merge these lines into the zones in knot.conf:\n"
 
-/* A rule is named after its key, so that an old and a new one can coexist. */
-static void
-add_knot_rule_id(struct sbuf *out, const char *before,
-    const struct conf_tsig *key)
-{
-	if (key->is_unsigned)
-		sbuf_addf(out, "%sddns-mux\n", before);
-	else
-		add_name(out, before, &key->name, QUOTING_DNS, "\n");
-}
-
 void
 export_format_knot(struct sbuf *out, const struct export_data *data)
 {
-	const struct name *key = &data->key->name;
+	char id[NAME_TEXT_MAX + sizeof("\"\"")] = "ddns-mux";
 	size_t i;
 
 	sbuf_add(out, "# Include this file in knot.conf, before the zones.\n");
 	if (!data->key->is_unsigned) {
+		/* Name the rule after its key, so that an old and a new one can
+		 * coexist. */
+		snprintf(id, sizeof(id), "\"%s\"", literal(&data->key->name));
 		sbuf_add(out, "# Give it the group of Knot, and mode 640.\n");
-		add_name(out, "key:\n  - id: ", key, QUOTING_DNS, "\n");
-		sbuf_addf(out, "    algorithm: %s\n    secret: %s\n\n",
-		    data->key->alg->text, data->secret);
+		sbuf_addf(out,
+		    "key:\n  - id: %s\n    algorithm: %s\n    secret: %s\n\n",
+		    id, data->key->alg->text, data->secret);
 	}
-	add_knot_rule_id(out, "acl:\n  - id: ", data->key);
-	sbuf_add(out, "    address: [");
+	sbuf_addf(out, "acl:\n  - id: %s\n    address: [", id);
 	add_addrs(out, data, ", ");
 	sbuf_add(out, "]\n");
 	if (!data->key->is_unsigned)
-		add_name(out, "    key: ", key, QUOTING_DNS, "\n");
+		sbuf_addf(out, "    key: %s\n", id);
 	sbuf_add(out,
 	    "    action: [update, transfer]\n\n" KNOT_ADVICE "#\n# zone:\n");
-	for (i = 0; i < data->zones.count; i++) {
-		add_name(out, "#   - domain: ", &data->zones.names[i],
-		    QUOTING_DNS, "\n");
-		add_knot_rule_id(out, "#     acl: ", data->key);
-	}
+	for (i = 0; i < data->zones.count; i++)
+		sbuf_addf(out, "#   - domain: \"%s\"\n#     acl: %s\n",
+		    literal(&data->zones.names[i]), id);
 }
 
 /* Kea */
@@ -212,12 +200,11 @@ add_kea_domains(struct sbuf *out, const struct export_data *data,
 	for (i = 0; i < data->zones.count; i++) {
 		if (reverse_is_zone(&data->zones.names[i]) != of_reverse)
 			continue;
-		sbuf_add(out, separator);
-		add_name(out, "\n    { \"name\": ", &data->zones.names[i],
-		    QUOTING_C, ", ");
-		add_name(out, "\"key-name\": ", &data->key->name, QUOTING_C,
-		    ",\n");
-		sbuf_add(out, "      \"dns-servers\": [");
+		sbuf_addf(out, "%s\n    { \"name\": ", separator);
+		setup_text_add_name(out, &data->zones.names[i]);
+		sbuf_add(out, ", \"key-name\": ");
+		setup_text_add_name(out, &data->key->name);
+		sbuf_add(out, ",\n      \"dns-servers\": [");
 		add_kea_servers(out, data);
 		sbuf_add(out, " ] }");
 		separator = ",";
@@ -237,8 +224,9 @@ export_format_kea(struct sbuf *out, const struct export_data *data)
 	    "  \"dns-server-timeout\": %u,\n"
 	    "  \"tsig-keys\": [\n",
 	    data->client_deadline_ms + KEA_MARGIN_MS);
-	add_name(out, "    { \"name\": ", &data->key->name, QUOTING_C,
-	    ", \"algorithm\": \"");
+	sbuf_add(out, "    { \"name\": ");
+	setup_text_add_name(out, &data->key->name);
+	sbuf_add(out, ", \"algorithm\": \"");
 	for (c = data->key->alg->text; *c != '\0'; c++)
 		sbuf_addf(out, "%c", toupper((unsigned char)*c));
 	sbuf_add(out, "\",\n      ");

@@ -5,19 +5,15 @@
 #include <unistd.h>
 
 void
-setup_text_add_name(struct sbuf *out, const struct name *name,
-    enum setup_quoting quoting)
+setup_text_add_name(struct sbuf *out, const struct name *name)
 {
-	const char *quote = quoting == QUOTING_SHELL ? "'" : "\"", *at;
 	char text[NAME_TEXT_MAX];
+	const char *at;
 
-	sbuf_add(out, quote);
-	for (at = name_format(name, NAME_LITERAL, text); *at != '\0'; at++) {
-		if (*at == '\\' && quoting == QUOTING_C)
-			sbuf_add(out, "\\");
-		sbuf_add_len(out, at, 1);
-	}
-	sbuf_add(out, quote);
+	sbuf_add(out, "\"");
+	for (at = name_format(name, NAME_LITERAL, text); *at != '\0'; at++)
+		sbuf_addf(out, *at == '\\' ? "\\%c" : "%c", *at);
+	sbuf_add(out, "\"");
 }
 
 bool
