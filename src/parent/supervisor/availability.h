@@ -12,7 +12,7 @@
 
 /* Why a target cannot confirm an update of a zone: the first that applies. */
 enum obstacle {
-	OBSTACLE_NONE, /* it can, or the zone is not routed to it */
+	OBSTACLE_NONE, /* it can */
 	OBSTACLE_DISABLED,
 	OBSTACLE_DOWN,
 	OBSTACLE_ABSENT, /* it does not have the zone */
@@ -27,7 +27,8 @@ struct blocked_zone {
 	size_t key; /* index into conf->clients */
 	const struct zone_health *zone;
 	bool has_worker; /* the worker that owns the zone is running */
-	enum obstacle obstacles[CONF_TARGETS_MAX]; /* by target */
+	target_set enabled; /* of the zone's targets */
+	target_set targets[OBSTACLE_COUNT]; /* of the zone, by their obstacle */
 };
 
 /* Which updates would work at one moment. */
