@@ -13,6 +13,7 @@
 #include "muxctl/common/argument.h"
 #include "muxctl/common/ctl_client.h"
 #include "muxctl/common/ctl_resolve.h"
+#include "muxctl/common/login.h"
 
 #define ZONE_OPTIONS_MAX 1024
 #define TIMEOUTS_MAX 3 /* in a row, before a server is skipped */
@@ -241,11 +242,14 @@ invocation_run_in_session(struct invocation *invocation,
 	struct conf *conf = invocation->conf;
 	int status;
 
+	/* The log names the user who has started the command. */
+	(void)login_user();
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user)) {
 		status = ctl_client_fail(invocation->command,
 		    "cannot drop privileges");
-	} else if ((addrs = ctl_resolve_targets(conf)) == NULL ||
+	} else if (!conf_list_zones(conf, &invocation->all_zones) ||
+		   (addrs = ctl_resolve_targets(conf)) == NULL ||
 		   (invocation->session = session_new(conf, addrs)) == NULL) {
 		status = ctl_client_fail(invocation->command,
 		    "out of memory, or libcrypto failed");
@@ -257,5 +261,6 @@ invocation_run_in_session(struct invocation *invocation,
 		status = EXIT_CTL_ERROR;
 	session_free(invocation->session);
 	addr_table_free(addrs);
+	free(invocation->all_zones.names);
 	return status;
 }
