@@ -19,6 +19,7 @@
 #include "lib/os/sandbox.h"
 #include "lib/os/signals.h"
 #include "parent/service.h"
+#include "parent/supervisor/supervisor.h"
 
 #define DEFAULT_PID_FILE RUNSTATEDIR "/ddns-mux.pid"
 
@@ -152,26 +153,12 @@ absolute_path(const char *path)
 	return result;
 }
 
-static void
-log_diag(void *arg, enum conf_severity severity, const char *file,
-    unsigned line, const char *message)
-{
-	enum log_level level =
-	    severity == CONF_WARNING ? LEVEL_WARNING : LEVEL_ERROR;
-
-	(void)arg;
-	if (line != 0)
-		log_line(level, "%s:%u: %s", file, line, message);
-	else
-		log_line(level, "%s: %s", file, message);
-}
-
 /* Starts the daemon's log. Returns the sink for configuration diagnostics: in
  * the journal they are log messages, so that they have a priority. */
 static const struct conf_sink *
 open_log(void)
 {
-	static const struct conf_sink to_log = {log_diag, NULL};
+	static const struct conf_sink to_log = {supervisor_log_diag, NULL};
 	bool has_journal = is_journal();
 
 	log_init(LEVEL_NOTICE, has_journal ? FORMAT_JOURNAL : FORMAT_TIMESTAMP);
