@@ -42,11 +42,11 @@ struct availability {
  * Judges each pair of a key and one of its zones. A target that has not been
  * checked yet is assumed to work. The result is valid until the next call, and
  * while the generation exists.
+ *
+ * Unless visit is NULL, it is called for each pair that is blocked, in the
+ * order of the keys. blocked is valid only during that call.
  */
-struct availability availability_assess(struct generation *generation);
-/* Calls visit() for each pair of a key and a zone that is blocked now, in the
- * order of the keys. blocked is valid only during that call. */
-void availability_list_blocked(const struct generation *generation,
+struct availability availability_assess(struct generation *generation,
     void (*visit)(void *arg, const struct blocked_zone *blocked), void *arg);
 /*
  * Reports the working zones of each key that has had a recent error to the

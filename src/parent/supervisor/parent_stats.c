@@ -27,7 +27,7 @@ parent_stats_print(FILE *out, const struct supervisor *supervisor,
 {
 	const struct totals *sum = parent_stats_collect(supervisor);
 	struct availability availability =
-	    availability_assess(supervisor->current);
+	    availability_assess(supervisor->current, NULL, NULL);
 	struct metrics_info info = {.version = PACKAGE_VERSION,
 	    .start_time_s = supervisor->start_time_s,
 	    .generation = supervisor->current->number,

@@ -253,12 +253,12 @@ static void
 check_pair(const struct pair_row *row)
 {
 	bool is_blocked = row->cause != NULL;
-	struct availability result = availability_assess(&site.generation);
+	struct availability result;
 	char cause[TEXT_SIZE];
 	struct sbuf text;
 
 	sbuf_init(&text, cause, sizeof(cause));
-	availability_list_blocked(&site.generation, add_cause, &text);
+	result = availability_assess(&site.generation, add_cause, &text);
 	check_row_int(row->name, result.nworking, !is_blocked);
 	check_row_int(row->name, result.nblocked, is_blocked);
 	check_row_int(row->name, availability_is_down(&result), is_blocked);
@@ -315,10 +315,10 @@ count_by_key(void *arg, const struct blocked_zone *blocked)
 static void
 check_counts(const struct site_row *row)
 {
-	struct availability result = availability_assess(&site.generation);
+	struct availability result;
 	size_t visits[KEYS] = {0}, nblocked = 0, key;
 
-	availability_list_blocked(&site.generation, count_by_key, visits);
+	result = availability_assess(&site.generation, count_by_key, visits);
 	for (key = 0; key < KEYS; key++) {
 		check_row_int(row->name, visits[key], row->nblocked[key]);
 		check_row_int(row->name, result.is_key_blocked[key],
