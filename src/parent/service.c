@@ -149,16 +149,12 @@ run(struct service *svc, struct generation *first)
 int
 service_run(struct conf *conf, const struct service_options *options)
 {
-	struct service *svc = calloc(1, sizeof(*svc));
+	static struct service service;
+	struct service *svc = &service;
 	struct generation *first;
 	int status = 1;
 
 	log_set_role("parent");
-	if (svc == NULL) {
-		log_error("cannot start: out of memory");
-		conf_free(conf);
-		return 1;
-	}
 	svc->control.fd = svc->pid_file.fd = svc->lock_fd = -1;
 	status_page_init(&svc->page);
 	supervisor_init(&svc->supervisor, conf, options->min_level);
@@ -173,6 +169,5 @@ service_run(struct conf *conf, const struct service_options *options)
 	if (svc->lock_fd != -1)
 		close(svc->lock_fd);
 	pid_file_remove(&svc->pid_file);
-	free(svc);
 	return status;
 }
