@@ -148,24 +148,21 @@ receive(struct peer *peer)
 		close_peer(peer);
 }
 
+/* Sends as much of the response as fits, and closes the connection after it. */
 static void
 flush(struct peer *peer)
 {
-	ssize_t n;
+	ssize_t n =
+	    sock_send(peer->fd, peer->out + peer->sent, peer->len - peer->sent);
 
-	while (peer->sent < peer->len) {
-		n = send(peer->fd, peer->out + peer->sent,
-		    peer->len - peer->sent, MSG_NOSIGNAL);
-		if (n == -1 && sock_is_transient(errno))
-			return;
-		if (n <= 0) {
-			close_peer(peer);
-			return;
-		}
-		peer->sent += (size_t)n;
-		peer->until_us = mono_us() + IO_TIMEOUT_US;
+	if (n == -1 && sock_is_transient(errno))
+		return;
+	if (n <= 0 || peer->sent + (size_t)n == peer->len) {
+		close_peer(peer);
+		return;
 	}
-	close_peer(peer);
+	peer->sent += (size_t)n;
+	peer->until_us = mono_us() + IO_TIMEOUT_US;
 }
 
 void
