@@ -44,19 +44,15 @@ index_by_name(struct judge *judge)
 {
 	size_t i;
 
-	for (i = 0; i < judge->leases.count; i++) {
-		const struct lease *lease = &judge->leases.leases[i], **grown;
+	free(judge->by_name);
+	judge->by_name =
+	    calloc(judge->leases.count + 1, sizeof(struct lease *));
+	judge->has_failed |= judge->by_name == NULL;
+	for (i = 0; judge->by_name != NULL && i < judge->leases.count; i++) {
+		const struct lease *lease = &judge->leases.leases[i];
 
-		if (!lease->wants_address && !lease->wants_ptr)
-			continue;
-		grown = array_grow(judge->by_name, judge->nleases,
-		    sizeof(struct lease *));
-		if (grown == NULL) {
-			judge->has_failed = true;
-			break;
-		}
-		judge->by_name = grown;
-		judge->by_name[judge->nleases++] = lease;
+		if (lease->wants_address || lease->wants_ptr)
+			judge->by_name[judge->nleases++] = lease;
 	}
 	array_sort(judge->by_name, judge->nleases, sizeof(struct lease *),
 	    compare_by_name);
