@@ -3,42 +3,27 @@
 
 #include <assert.h>
 #include <stdio.h>
-#include <strings.h>
 
 #include "lib/base/base64.h"
-#include "lib/base/compat.h"
+#include "lib/dns/hmac.h"
 #include "lib/base/sbuf.h"
 #include "muxctl/setup/setup_text.h"
 
-#define SECRET_MAX 64 /* bytes */
 #define TEXT_MAX 1024 /* bytes; holds the longest name twice */
 #define NAME_CHARACTERS \
 	"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 
 /* Omits MD5 and SHA-1, and the truncated variants, for which BIND and PowerDNS
  * have no names. */
-static const struct algorithm {
-	const char *text;
-	size_t size; /* digest and secret size in bytes */
-} algorithms[] = {
-    {"hmac-sha256", 32},
-    {"hmac-sha384", 48},
-    {"hmac-sha512", 64},
-    {"hmac-sha224", 28},
-};
-
-static const struct algorithm *
+static const struct hmac_alg *
 find_algorithm(const char *text)
 {
-	size_t i;
+	const struct hmac_alg *alg =
+	    hmac_alg_by_text(text != NULL ? text : "hmac-sha256");
 
-	if (text == NULL)
-		return &algorithms[0];
-	for (i = 0; i < sizeof(algorithms) / sizeof(algorithms[0]); i++) {
-		if (strcasecmp(text, algorithms[i].text) == 0)
-			return &algorithms[i];
-	}
-	return NULL;
+	if (alg == NULL || alg->hash == HASH_MD5 || alg->hash == HASH_SHA1)
+		return NULL;
+	return alg->mac_min < alg->mac_len ? alg : NULL;
 }
 
 bool
@@ -58,18 +43,18 @@ new_key_parse_name(const char *text, char out[NAME_TEXT_MAX])
 bool
 new_key_write(int fd, const char *name, const char *algorithm)
 {
-	const struct algorithm *alg = find_algorithm(algorithm);
+	const struct hmac_alg *alg = find_algorithm(algorithm);
 	struct {
-		uint8_t octets[SECRET_MAX];
-		char base64[BASE64_TEXT_MAX(SECRET_MAX)];
+		uint8_t octets[HMAC_MAC_MAX];
+		char base64[BASE64_TEXT_MAX(HMAC_MAC_MAX)];
 		char text[TEXT_MAX];
 	} secret;
 	struct sbuf out;
 	bool is_written;
 
 	assert(alg != NULL);
-	arc4random_buf(secret.octets, alg->size);
-	base64_encode(secret.octets, alg->size, secret.base64);
+	arc4random_buf(secret.octets, alg->mac_len);
+	base64_encode(secret.octets, alg->mac_len, secret.base64);
 	sbuf_init(&out, secret.text, sizeof(secret.text));
 	sbuf_addf(&out,
 	    "# The TSIG key %s. Use this file as a ddns-mux key_file,\n"
