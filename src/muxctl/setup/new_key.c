@@ -58,11 +58,8 @@ new_key_write(int fd, const char *name, const char *algorithm)
 	sbuf_init(&out, secret.text, sizeof(secret.text));
 	sbuf_addf(&out,
 	    "# The TSIG key %s. Use this file as a ddns-mux key_file,\n"
-	    "# include it in named.conf, or pass it to nsupdate -k.\n"
-	    "key \"%s\" {\n"
-	    "\talgorithm %s;\n"
-	    "\tsecret \"%s\";\n"
-	    "};\n",
+	    "# include it in named.conf, or pass it to nsupdate "
+	    "-k.\n" NEW_KEY_FORMAT,
 	    name, name, alg->text, secret.base64);
 	is_written = setup_text_write(fd, &out);
 	explicit_bzero(&secret, sizeof(secret));

@@ -17,6 +17,9 @@ bool new_key_parse_name(const char *text, char out[NAME_TEXT_MAX]);
  * NULL. Prints an error and returns false if either is invalid. */
 bool new_key_parse_arguments(const char *name, const char *algorithm,
     char parsed[NAME_TEXT_MAX]);
+/* A key in the syntax of BIND and nsupdate: its name, algorithm and secret. */
+#define NEW_KEY_FORMAT "key \"%s\" {\n\talgorithm %s;\n\tsecret \"%s\";\n};\n"
+
 /* Writes a key file with a new key to fd. The arguments must be valid; a NULL
  * algorithm selects hmac-sha256. Returns false and sets errno on failure. */
 bool new_key_write(int fd, const char *name, const char *algorithm);
