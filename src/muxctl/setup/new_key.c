@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "lib/base/base64.h"
-#include "lib/dns/hmac.h"
 #include "lib/base/sbuf.h"
+#include "lib/dns/hmac.h"
 #include "muxctl/setup/setup_text.h"
 
 #define TEXT_MAX 1024 /* bytes; holds the longest name twice */
@@ -23,6 +23,7 @@ find_algorithm(const char *text)
 
 	if (alg == NULL || alg->hash == HASH_MD5 || alg->hash == HASH_SHA1)
 		return NULL;
+	/* Only a full MAC can be truncated further. */
 	return alg->mac_min < alg->mac_len ? alg : NULL;
 }
 

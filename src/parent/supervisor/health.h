@@ -70,9 +70,9 @@ struct health {
 /*
  * Updates the states from the reports of the current generation, and logs the
  * start and the end of each outage. Passes the states on to the generation's
- * resolver and workers. Unless must_read_zones, the states of the
- * synced zones are read at most once per second, because each report from a
- * worker leads to a call.
+ * resolver and workers. Unless must_read_zones, the states of the synced zones
+ * are read at most once per second, because each report from a worker leads to
+ * a call.
  */
 void health_tick(struct health *health, struct generation *generation,
     bool must_read_zones);

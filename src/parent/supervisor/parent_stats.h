@@ -20,8 +20,8 @@ const struct totals *parent_stats_collect(const struct supervisor *supervisor);
 void parent_stats_print(FILE *out, const struct supervisor *supervisor,
     bool is_prometheus);
 
-/* Logs the sums of all workers' counters at level notice, unless
- * there is no current generation. */
+/* Logs the sums of all workers' counters at level notice, unless there is no
+ * current generation. */
 void parent_stats_log(const struct supervisor *supervisor);
 /*
  * Writes the Prometheus metrics to stats_file (ddns-mux.conf(5)), if that is
