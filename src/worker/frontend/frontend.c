@@ -9,20 +9,18 @@
 #include "lib/net/dgram.h"
 
 static bool
-create_hmacs(struct frontend *frontend)
+init_verifier(struct verifier *verifier, const struct conf *conf)
 {
 	size_t i;
 
-	frontend->hmacs =
-	    calloc(frontend->conf->nclients, sizeof(*frontend->hmacs));
-	if (frontend->hmacs == NULL)
+	verifier->conf = conf;
+	verifier->hmacs = calloc(conf->nclients, sizeof(*verifier->hmacs));
+	if (verifier->hmacs == NULL)
 		return false;
-	for (i = 0; i < frontend->conf->nclients; i++) {
-		const struct conf_tsig *key = &frontend->conf->clients[i].tsig;
+	for (i = 0; i < conf->nclients; i++) {
+		const struct conf_tsig *key = &conf->clients[i].tsig;
 
-		frontend->hmacs[i] =
-		    hmac_new(key->alg->hash, key->secret, key->secret_len);
-		if (frontend->hmacs[i] == NULL) {
+		if (!conf_tsig_hmac(key, &verifier->hmacs[i])) {
 			log_error("incoming_tsig: libcrypto cannot provide %s; "
 				  "choose another algorithm",
 			    key->alg->text);
@@ -30,8 +28,6 @@ create_hmacs(struct frontend *frontend)
 			return false;
 		}
 	}
-	frontend->verifier =
-	    (struct verifier){.conf = frontend->conf, .hmacs = frontend->hmacs};
 	return true;
 }
 
@@ -53,18 +49,19 @@ frontend_init(struct frontend *frontend, const struct conf *conf,
 	    calloc(conf->nclients, sizeof(*frontend->silences));
 	return frontend->tcp != NULL && entries != NULL &&
 	       frontend->silences != NULL &&
-	       slot_init(&frontend->slots, conf) && create_hmacs(frontend);
+	       slot_init(&frontend->slots, conf) &&
+	       init_verifier(&frontend->verifier, conf);
 }
 
 void
 frontend_free(struct frontend *frontend)
 {
+	struct hmac **hmacs = frontend->verifier.hmacs;
 	size_t i;
 
-	for (i = 0; frontend->hmacs != NULL && i < frontend->conf->nclients;
-	     i++)
-		hmac_free(frontend->hmacs[i]);
-	free(frontend->hmacs);
+	for (i = 0; hmacs != NULL && i < frontend->conf->nclients; i++)
+		hmac_free(hmacs[i]);
+	free(hmacs);
 	free(frontend->replay.local);
 	free(frontend->silences);
 	client_tcp_free(frontend->tcp);

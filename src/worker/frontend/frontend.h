@@ -24,8 +24,7 @@ struct frontend {
 	struct slots slots;
 	struct worker_stats stats; /* initialized and freed by the worker */
 	struct tcp_server *tcp;
-	struct hmac **hmacs; /* by index into conf->clients */
-	struct verifier verifier;
+	struct verifier verifier; /* the frontend owns its hmacs */
 	struct replay replay;
 	struct silence *silences; /* by index into conf->clients */
 	struct rate_limit rate_limit; /* limits unsigned UDP responses */
