@@ -9,7 +9,7 @@ import subprocess
 import tempfile
 
 from harness import LIVE
-from harness.guides.guide_site import ADDRESSES, GuideSite, without_secret_file
+from harness.guides.guide_site import ADDRESSES, GuideSite, for_kea
 from harness.guides.systemd_host import BootedHost
 from harness.wait import wait_for
 
@@ -150,13 +150,13 @@ class StockSite(GuideSite):
         return self.hosts[name]
 
     @functools.cached_property
-    def has_old_kea(self):
-        return bool(re.match(r"2\.[0-4]\.", self.kea.run("kea-dhcp4 -v")))
+    def kea_version(self):
+        return tuple(map(int, self.kea.run("kea-dhcp4 -v").split(".")[:2]))
 
     def command(self, command, section):
         host, script = self.host(command.host), command.script
-        if command.host == "kea" and self.has_old_kea:
-            script = without_secret_file(script)
+        if command.host == "kea":
+            script = for_kea(script, self.kea_version)
         print(f"{command.host}# {script}")
         output = host.run(script)
         if not script.startswith("apt-get install"):  # the guides omit this

@@ -10,9 +10,9 @@ import pytest
 
 from harness.guides import guide
 from harness.guides.guide_site import (ADDRESSES, D2, D2_CONF, DHCP4,
-                                       DHCP4_CONF, MUX_CONF, connect_kea,
-                                       new_host, packaged_dhcp, set_up_fan_out,
-                                       turn_on_sync)
+                                       DHCP4_CONF, MUX_CONF, SECRET_FILE_OPTION,
+                                       connect_kea, follow_readme, new_host,
+                                       packaged_dhcp)
 from harness.guides.server_steps import add_server, install_powerdns
 from harness.guides.site_check import answers, lease_answers
 from harness.guides.stock_host import INSTRUCTION_CLOCK, StockSite
@@ -61,7 +61,7 @@ def check_new_lease(site, name, servers):
     wait_for_name(site, new_host(site, name), servers)
 
 
-def follow_readme(site):
+def set_up_as_in_readme(site):
     """Kea serves DHCP, but nobody has enabled it since the demo."""
     install = guide.figure("README 0", "dpkg-buildpackage").splitlines()[-1]
     dhcp = packaged_dhcp(site)
@@ -69,14 +69,13 @@ def follow_readme(site):
     site.kea.write(DHCP4_CONF, dhcp)
     site.kea.restart(DHCP4)
     site.kea.run(f"cd {SOURCE} && {install}")
-    set_up_fan_out(site)
+    follow_readme(site)
     connect_kea(site, dhcp)
     check_new_lease(site, "laptop", POWERDNS)
     _, *queries = guide.section("QUICKSTART 5")[0].commands
     for query in queries:
         site.command(query, "QUICKSTART 5")
     site.follow("QUICKSTART 6")
-    turn_on_sync(site)
     for step in 2, 3:  # which README has only in part
         site.follow(f"QUICKSTART {step}")
 
@@ -91,10 +90,12 @@ def reload_daemons(site):
             for command in block.commands:
                 if re.search("/etc/kea/|genkey", command.script):
                     site.command(command, section)
-    # AppArmor lets Kea read the file with the secret of ADOPTING 1.1.
-    site.kea.run(f"cp -p {D2_CONF} /etc/kea/ddns.new && "
-                 "sed -i s/ddns.secret/dhcp.secret/ /etc/kea/ddns.new && "
-                 "runuser -u _kea -- kea-dhcp-ddns -t /etc/kea/ddns.new")
+    if site.kea_version >= (2, 6):
+        # AppArmor lets Kea read the file with the secret of ADOPTING 1.1.
+        site.kea.run(f"cp -p {D2_CONF} /etc/kea/ddns.new && "
+                     f"ddns-muxctl export kea {SECRET_FILE_OPTION} | "
+                     "sed s/ddns.secret/dhcp.secret/ >/etc/kea/ddns.new && "
+                     "runuser -u _kea -- kea-dhcp-ddns -t /etc/kea/ddns.new")
     site.edit(MUX_CONF, lambda old: old.replace(ADDRESSES["bind"], "bind"))
     site.kea.run("systemctl reload ddns-mux")
 
@@ -120,7 +121,7 @@ def check_repair(site):
 def test_guides_work_through_a_reboot(stock):
     for name in POWERDNS:
         install_powerdns(stock, name)
-    follow_readme(stock)
+    set_up_as_in_readme(stock)
     add_server(stock, "bind", "bind")
     add_server(stock, "knot", "knot", "bind")
     reload_daemons(stock)
