@@ -1,5 +1,5 @@
 PORTNAME=	ddns-mux
-DISTVERSION=	1.3.0
+DISTVERSION=	1.4.0
 CATEGORIES=	dns
 # There is no download site: copy the tarball from "make dist" to ${DISTDIR},
 # then run "make makesum".

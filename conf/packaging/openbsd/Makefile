@@ -1,6 +1,6 @@
 COMMENT =	multiplexer for signed DNS updates
 
-DISTNAME =	ddns-mux-1.3.0
+DISTNAME =	ddns-mux-1.4.0
 CATEGORIES =	net
 
 # There is no download site: copy the tarball from "make dist" to ${DISTDIR},
