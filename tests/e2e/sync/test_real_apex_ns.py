@@ -1,9 +1,14 @@
 # SPDX-License-Identifier: ISC
 """The NS records of the zone itself are not copied, but a change on the edit
 source is a conflict (doc/design/SYNC.md 6)."""
+import threading
+
 import pytest
 
+from harness.mux import ENDLESS_MS
 from harness.real import FORWARD
+from harness.real.keys import CLIENT_KEY
+from harness.wait import TIMEOUT_S
 
 ADD = f"add {FORWARD} 3600 NS new.example.net."
 DELETE = f"delete {FORWARD} NS new.example.net."
@@ -55,3 +60,23 @@ def test_intended_difference_is_accepted_as_the_manual_says(
     daemon.stop()
     (tmp_path / "summaries").unlink()
     rig.restart(daemon).wait()
+
+
+def test_updates_reach_a_slow_server_in_spite_of_a_pass(rig):
+    """The first write is held, so the second update needs a hint."""
+    daemon, _, slow = rig.quick_start(
+        "pdns", "knot", keys=[CLIENT_KEY.config(types=["default", "NS"])],
+        timeout_ms=ENDLESS_MS)
+    link, is_released = daemon.links[slow], threading.Event()
+
+    def hold():
+        link.on_write = None
+        is_released.wait(TIMEOUT_S)
+
+    link.on_write = hold
+    daemon.update(ADD)
+    daemon.update(f"add {FORWARD} 3600 NS other.example.net.")
+    daemon.verify()
+    is_released.set()
+    daemon.wait_log(f"update .* {slow.name}=not-sent")
+    rig.wait_and_compare(daemon)
