@@ -80,3 +80,23 @@ def test_updates_reach_a_slow_server_in_spite_of_a_pass(rig):
     is_released.set()
     daemon.wait_log(f"update .* {slow.name}=not-sent")
     rig.wait_and_compare(daemon)
+
+
+def test_update_that_arrives_between_two_transfers_is_no_conflict(rig):
+    daemon, _, slow = rig.quick_start(
+        "pdns", "bind", keys=[CLIENT_KEY.config(types=["default", "NS"])],
+        timeout_ms=ENDLESS_MS, sync_zones=[FORWARD])
+    link, is_released = daemon.links[slow], threading.Event()
+    link.on_write = lambda: is_released.wait(TIMEOUT_S)
+    second = link.transfers + 2
+
+    def release(_):
+        if link.transfers == second:
+            is_released.set()
+            daemon.wait_log(f"update .* {slow.name}=NOERROR")
+
+    link.on_transfer = release
+    daemon.update(ADD)
+    daemon.verify()
+    rig.wait_and_compare(daemon)
+    assert not daemon.log.find("conflict")
