@@ -20,8 +20,8 @@ def cds(tag):
     return rr(ZONE, CDS, IN, 60, bytes([0, tag, 13, 2]) + bytes(32))
 
 
-@pytest.fixture(name="patient")
-def fixture_patient(synced, pair):
+@pytest.fixture(name="start_mux")
+def fixture_start_mux(synced, pair):
     """Starts a daemon whose requests do not time out."""
     return lambda: synced(fake.no_timeout(pair), **SETTINGS)
 
@@ -59,9 +59,9 @@ def assert_equal_copies(daemon, pair, count):
     ([cds(2)], 2), ([cds(2), address(fqdn("host"))], 2),
     ([rr(ZONE, ANY, ANY, 0)], 0)], ids=["alone", "mixed", "whole name"])
 @pytest.mark.parametrize("nmuxes", [1, 2], ids=["one mux", "two muxes"])
-def test_pass_does_not_overtake_the_write(patient, pair, nmuxes, updates,
+def test_pass_does_not_overtake_the_write(start_mux, pair, nmuxes, updates,
                                           count):
-    daemons = [patient() for _ in range(nmuxes)]
+    daemons = [start_mux() for _ in range(nmuxes)]
     slow, gate = pair[1], fake.Gate()
     apply(daemons[0], cds(1))
     daemons[0].ctl("wait")
@@ -74,9 +74,9 @@ def test_pass_does_not_overtake_the_write(patient, pair, nmuxes, updates,
     assert_equal_copies(daemons[0], pair, count)
 
 
-def test_pass_does_not_overtake_the_hint(patient, pair):
+def test_pass_does_not_overtake_the_hint(start_mux, pair):
     """The response to the first update is late, so the second is not sent."""
-    daemon, slow, gate = patient(), pair[1], fake.Gate()
+    daemon, slow, gate = start_mux(), pair[1], fake.Gate()
     on_next_write(slow, fake.both(slow.apply, gate))
     apply(daemon, cds(1))
     gate.wait()
@@ -87,9 +87,9 @@ def test_pass_does_not_overtake_the_hint(patient, pair):
     assert_equal_copies(daemon, pair, 2)
 
 
-def test_refused_update_delays_no_repair(patient, pair):
+def test_refused_update_delays_no_repair(start_mux, pair):
     """A repetition reaches the target only once that has the stamp."""
-    daemon = patient()
+    daemon = start_mux()
     on_next_write(pair[1], fake.rcode(REFUSED))
     apply(daemon, cds(1))
     daemon.ctl("wait", "--timeout", str(ENDLESS_MS // 2000))
@@ -97,8 +97,8 @@ def test_refused_update_delays_no_repair(patient, pair):
     assert_equal_copies(daemon, pair, 1)
 
 
-def test_other_write_in_flight_delays_no_repair(patient, pair):
-    daemon, slow, gate = patient(), pair[1], fake.Gate()
+def test_other_write_in_flight_delays_no_repair(start_mux, pair):
+    daemon, slow, gate = start_mux(), pair[1], fake.Gate()
     apply(daemon, cds(1))
     daemon.ctl("wait")
     on_next_write(slow, gate)
