@@ -74,6 +74,14 @@ def test_loss_is_held_while_the_source_refuses_its_new_marker(rig):
     assert data(healthy) == data(rig.control)
 
 
+def test_limit_is_a_tenth_of_a_signed_zone(rig):
+    """PowerDNS interleaves the names when it transfers a signed zone."""
+    daemon, source, healthy = rig.quick_start("signed-pdns", "signed-pdns",
+                                              records=leases(1000))
+    delete_leases(daemon, source, 102)
+    assert data(healthy) == data(rig.control)
+
+
 def test_loss_of_leases_with_their_stamps_counts_as_deletions(rig):
     """The static records alone are less than a tenth of the zone."""
     daemon, source, healthy = rig.quick_start("pdns", "pdns")

@@ -3,6 +3,7 @@
 #include "sync/rules/summary.h"
 
 #include "check.h"
+#include "lib/base/siphash.h"
 #include "sync_build.h"
 
 #define TARGETS 2
@@ -17,17 +18,38 @@ hash_of(const struct name *name)
 }
 
 static void
-add_name(struct summary_sums *sums, const struct name *name,
-    const char *records)
+add_name(struct name_sums *names, const struct name *name, const char *records)
 {
+	const uint64_t key[2] = {0};
+	uint64_t id = siphash(key, name->data, name->len);
 	struct name_hash hash = hash_of(name);
 
-	summary_begin_name(sums);
 	for (; *records != '\0'; records += 2 + (records[2] == ' ')) {
 		struct rr rr = rr_of(name, records);
 
-		summary_add(sums, &hash, &rr);
+		assert_true(summary_add(names, id, &hash, &rr));
 	}
+}
+
+/* Also frees the names. */
+static struct summary_sums
+end_transfer(struct name_sums *names)
+{
+	struct summary_sums sums;
+
+	name_sums_finish(names);
+	sums = summary_sum(names);
+	name_sums_free(names);
+	return sums;
+}
+
+static struct summary_sums
+sum_name(const struct name *name, const char *records)
+{
+	struct name_sums names = {0};
+
+	add_name(&names, name, records);
+	return end_transfer(&names);
 }
 
 /* The rows are successive complete passes. The apex is in another group. */
@@ -56,12 +78,13 @@ test_digest_stays_until_all_copies_agree(void **state)
 
 	(void)state;
 	for (row = rows; row < rows + NELEM(rows); row++) {
-		struct summary_sums sums[TARGETS] = {0}, kept = {0};
+		struct summary_sums sums[TARGETS] = {
+		    sum_name(&sync_host, row->copies[0]),
+		    sum_name(&sync_host, row->copies[1])};
+		struct summary_sums kept =
+		    sum_name(&sync_host, row->kept != NULL ? row->kept : "");
 
-		add_name(&sums[0], &sync_host, row->copies[0]);
-		add_name(&sums[1], &sync_host, row->copies[1]);
 		summary_renew(&summary, sums, targets_below(TARGETS));
-		add_name(&kept, &sync_host, row->kept != NULL ? row->kept : "");
 		check_row_int(row->name,
 		    summary_matches(&summary, &kept, &host), row->kept != NULL);
 		check_row_int(row->name, summary.groups[0] == SUMMARY_UNKNOWN,
@@ -90,7 +113,8 @@ test_leases_and_the_order_of_names_do_not_count(void **state)
 	enum { NAMES = 100, ROUNDS = 20 };
 	static const char *const leases[] = {
 	    "z1", "z1 a1 t1", "a1 z1 t1", "a1 t1 z1", "z1 a1 z2"};
-	struct summary_sums expected = {0};
+	struct name_sums transfer = {0};
+	struct summary_sums expected;
 	struct name names[NAMES];
 	char text[32];
 	size_t round, i;
@@ -99,10 +123,11 @@ test_leases_and_the_order_of_names_do_not_count(void **state)
 	for (i = 0; i < NAMES; i++) {
 		snprintf(text, sizeof(text), "s%zu.example.test", i);
 		names[i] = name_of(text);
-		add_name(&expected, &names[i], "a1 t1");
+		add_name(&transfer, &names[i], "a1 t1");
 	}
+	expected = end_transfer(&transfer);
 	for (round = 0; round < ROUNDS; round++) {
-		struct summary_sums sums = {0};
+		struct summary_sums sums;
 
 		for (i = NAMES; i > 0; i--) {
 			size_t chosen = random_below(i);
@@ -110,13 +135,14 @@ test_leases_and_the_order_of_names_do_not_count(void **state)
 
 			names[chosen] = names[i - 1];
 			names[i - 1] = name;
-			add_name(&sums, &name,
+			add_name(&transfer, &name,
 			    random_below(2) == 0 ? "a1 t1" : "t1 a1");
 			name.data[1] = 'l';
 			if (random_below(2) == 0)
-				add_name(&sums, &name,
+				add_name(&transfer, &name,
 				    leases[random_below(NELEM(leases))]);
 		}
+		sums = end_transfer(&transfer);
 		assert_memory_equal(sums.groups, expected.groups,
 		    sizeof(sums.groups));
 	}
@@ -146,11 +172,10 @@ test_stored_format(void **state)
 		struct summary summary = {.groups = {SUMMARY_UNKNOWN}};
 		struct name owner = name_of(row->owner);
 		struct rr rr = rr_of(&owner, row->record);
-		struct summary_sums sums = {0};
+		struct summary_sums sums = sum_name(&owner, row->record);
 
 		check_row_int(row->owner, summary_digest_record(&rr),
 		    row->digest);
-		add_name(&sums, &owner, row->record);
 		summary_renew(&summary, &sums, targets_only(0));
 		for (i = 0; i < SUMMARY_GROUPS; i++)
 			check_row_int(row->owner, summary.groups[i],
@@ -171,10 +196,12 @@ test_group_is_the_first_digit_of_the_hash(void **state)
 	for (octet = 0; octet <= UINT8_MAX; octet++) {
 		struct name_hash hash = {.label = {(uint8_t)octet}};
 		const char *digit = strchr(digits, (int)octet);
-		struct summary_sums sums = {0};
+		struct name_sums names = {0};
+		struct summary_sums sums;
 		size_t group = 0;
 
-		summary_add(&sums, &hash, &rr);
+		assert_true(summary_add(&names, UINT64_MAX, &hash, &rr));
+		sums = end_transfer(&names);
 		while (group < SUMMARY_GROUPS && sums.groups[group] == 0)
 			group++;
 		assert_true(group < SUMMARY_GROUPS);
