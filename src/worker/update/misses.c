@@ -65,24 +65,33 @@ note_write(struct misses *misses, const struct update *update, uint64_t now_us)
 		    (struct misses_write){version, now_us, update->applied};
 }
 
-/* Returns the targets that have just applied a version that a read has found.
- * With inline signing, BIND serves an update a moment after its response. */
+/* Returns the targets that have just applied each version that they lack in a
+ * read. With inline signing, BIND serves an update a moment after its
+ * response. */
 static target_set
 find_lagging(const struct misses *misses, const struct txn *txn,
     uint64_t now_us)
 {
-	target_set lagging = TARGETS_EMPTY;
+	target_set lagging = txn->writable;
 	const struct txn_name *name;
 
 	for (name = txn->names; name != NULL; name = name->next) {
 		uint64_t version = version_newest(&name->stamp);
 		const struct misses_write *write =
 		    &misses->recent[version % MISSES_RECENT];
+		target_set having = name->holders;
 
 		if (write->version == version && now_us < write->at_us + LAG_US)
-			lagging |= write->applied;
+			having |= write->applied;
+		/*
+		 * Judge each name alone. Suppose that B has just applied one,
+		 * and has missed another. The update would wait for a repair
+		 * that nothing has requested.
+		 * Test: test_lag_excuses_only_its_own_name.
+		 */
+		lagging &= having;
 	}
-	return lagging & txn->writable;
+	return lagging;
 }
 
 void

@@ -142,6 +142,17 @@ answer_read(size_t target, struct stamp stamp)
 	run_after(0);
 }
 
+/* The same for ADD_WITH_APEX. */
+static void
+answer_read_with_apex(size_t target, const struct stamp *of_apex,
+    const struct stamp *of_host)
+{
+	answer_query(target, metadata_rr(NULL, NULL, &marker));
+	answer_query(target, metadata_rr(&sync_zone, of_apex, NULL));
+	answer_query(target, metadata_rr(&host, of_host, NULL));
+	run_after(0);
+}
+
 /* Responds to a target's next dry run or write. */
 static void
 answer_update(size_t target, struct outcome outcome)
@@ -816,6 +827,39 @@ test_lagging_target_needs_no_pass(void **state)
 	}
 }
 
+/* Both targets have just applied an update of the host. Only A is sure to have
+ * another mux's update of the apex. */
+static void
+test_lag_excuses_only_its_own_name(void **state)
+{
+	static const struct row {
+		const char *name;
+		bool has_host, has_apex, needs_pass; /* B */
+	} rows[] = {
+	    {"serves both", true, true, false},
+	    {"lags at the host", false, true, false},
+	    {"has missed the apex", true, false, true},
+	    {"lags, and has missed the apex", false, false, true},
+	};
+	const struct row *row;
+
+	for (row = rows; row < rows + NELEM(rows); row++) {
+		struct stamp written = submit_and_read()->txn.names->stamp;
+		struct stamp foreign = written;
+
+		foreign.versions[0] += 2;
+		answer_update(A, applied);
+		answer_update(B, applied);
+		submit(ADD_WITH_APEX);
+		answer_read_with_apex(A, &foreign, &written);
+		answer_read_with_apex(B, row->has_apex ? &foreign : &no_stamp,
+		    row->has_host ? &written : &no_stamp);
+		check_row_int(row->name, !is_in_sync(B), row->needs_pass);
+		tear_down(state);
+		set_up_clients(state);
+	}
+}
+
 static void
 test_hints_keep_the_order_of_a_name(void **state)
 {
@@ -1003,6 +1047,7 @@ main(void)
 	    TEST(test_duplicated_write_is_missed_by_a_target_that_is_down),
 	    TEST(test_target_with_a_hint_needs_no_pass),
 	    TEST(test_lagging_target_needs_no_pass),
+	    TEST(test_lag_excuses_only_its_own_name),
 	    TEST(test_hints_keep_the_order_of_a_name),
 	    TEST(test_remembered_version_needs_a_missing_target),
 	    TEST(test_version_is_remembered_after_a_retry),
