@@ -98,10 +98,11 @@ class Request:
     @property
     def is_probe(self):
         """True for a zone probe: a query, or an UPDATE with nothing but the
-        prerequisite "the apex is in use"."""
+        prerequisite "the apex is in use". The root is never compressed."""
         body = self.data[self.msg.zone[0].end:self.msg.additional_start]
+        owner = "00" if self.data[12] == 0 else "c00c"
         return self.msg.opcode == 0 or body == bytes.fromhex(
-            "c00c00ff00ff000000000000")
+            owner + "00ff00ff000000000000")
 
     def build(self, rcode=0, *, ident=None, opcode=None, qr=1, tc=0, aa=0,
               zone=None, answer=(), additional=(), counts=None, signed=True,
