@@ -13,7 +13,6 @@
 #include "muxctl/common/argument.h"
 #include "muxctl/common/ctl_client.h"
 #include "muxctl/common/ctl_resolve.h"
-#include "muxctl/common/login.h"
 
 #define ZONE_OPTIONS_MAX 1024
 #define TIMEOUTS_MAX 3 /* in a row, before a server is skipped */
@@ -242,8 +241,6 @@ invocation_run_in_session(struct invocation *invocation,
 	struct conf *conf = invocation->conf;
 	int status;
 
-	/* The log names the user who has started the command. */
-	(void)login_user();
 	/* Drop privileges before parsing responses from targets. */
 	if (geteuid() == 0 && !privs_drop(conf->user)) {
 		status = ctl_client_fail(invocation->command,
