@@ -47,8 +47,11 @@ index_by_name(struct judge *judge)
 	free(judge->by_name);
 	judge->by_name =
 	    calloc(judge->leases.count + 1, sizeof(struct lease *));
-	judge->has_failed |= judge->by_name == NULL;
-	for (i = 0; judge->by_name != NULL && i < judge->leases.count; i++) {
+	if (judge->by_name == NULL) {
+		judge->has_failed = true;
+		return;
+	}
+	for (i = 0; i < judge->leases.count; i++) {
 		const struct lease *lease = &judge->leases.leases[i];
 
 		if (lease->wants_address || lease->wants_ptr)

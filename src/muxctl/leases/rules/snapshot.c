@@ -113,9 +113,10 @@ snapshot_find(const struct snapshot *snapshot, const struct name *owner)
 	while (end < snapshot->count &&
 	       compare_owner(owner, &records[end]) == 0)
 		end++;
+	if (end == first)
+		return (struct snapshot){0};
 	return (struct snapshot){
-	    .records = end > first ? &records[first] : NULL,
-	    .count = end - first};
+	    .records = &records[first], .count = end - first};
 }
 
 static bool
