@@ -259,7 +259,7 @@ replay_store_result(struct replay *replay, const struct request *req,
 
 	if (entry == NULL)
 		return;
-	entry->state = state;
+	entry->state = (uint8_t)state;
 	entry->rcode = (uint8_t)rcode;
 	entry->ended_s = now_s;
 }
