@@ -78,6 +78,7 @@ e2e	dnsmasq-base	dnsmasq
 e2e	ddclient	ddclient
 e2e	yadifa?	yadifad
 
+analyse	clang	clang
 analyse	clang-tidy	clang-tidy
 analyse	cppcheck	cppcheck
 
@@ -85,7 +86,6 @@ release	bmake	bmake
 release	musl-tools	musl-gcc
 release	zlib1g-dev	pc:zlib
 release	libzstd-dev	pc:libzstd
-release	clang	clang
 release	libclang-rt-dev	/usr/lib*/clang/*/lib/*/libclang_rt.asan*
 release	valgrind	valgrind
 release	curl	curl
