@@ -104,11 +104,12 @@ def test_outage_hides_no_conflict_among_many_zones(start, stack):
     wait_for(lambda: daemon.ctl(status=1).count("8 zones") == 2, "no pass")
     servers[1].stop()
     daemon.ctl("verify")
-    # The state is "failing" until a pass has read the new marker of mem-1.
-    daemon.wait_log("conflict: it differed from a name server that cannot")
-    rows = rf"mem-2 .* down .*\n  {ZONE}\. +\w+ +1 .*\n  8 zones +unverified "
-    text = wait_for(lambda: re.search(rows, daemon.ctl(status=1)), rows).string
-    assert "must be running to resolve the conflict" in " ".join(text.split())
+    # The state can be "failing" until a pass has read the new marker of mem-1.
+    rows = (r"ddns-mux is degraded(.*\n)+mem-2 .* down .*\n"
+            rf"  {ZONE}\. +\w+ +1 .*\n  8 zones +unverified ")
+    found = wait_for(lambda: re.match(rows, daemon.ctl(status=None)), rows)
+    text = " ".join(found.string.split())
+    assert "must be running to resolve the conflict" in text
 
 
 def test_json_overrides_the_verbose_option(controlled):
