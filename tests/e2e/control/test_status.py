@@ -107,8 +107,8 @@ def test_outage_hides_no_conflict_among_many_zones(start, stack):
     # The state can be "failing" until a pass has read the new marker of mem-1.
     rows = (r"ddns-mux is degraded(.*\n)+mem-2 .* down .*\n"
             rf"  {ZONE}\. +\w+ +1 .*\n  8 zones +unverified ")
-    found = wait_for(lambda: re.match(rows, daemon.ctl(status=None)), rows)
-    text = " ".join(found.string.split())
+    wait_for(lambda: re.match(rows, daemon.ctl(status=None)), rows)
+    text = " ".join(daemon.ctl(status=1).split())
     assert "must be running to resolve the conflict" in text
 
 
