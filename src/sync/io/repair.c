@@ -174,6 +174,19 @@ first_wanted(const struct repair *repair, const struct diff_record *rrset)
 	return rrset != end ? rrset : NULL;
 }
 
+/* Returns the record that stands for a whole RRset in an UPDATE. */
+static struct rr
+without_data(const struct diff_record *rrset, uint16_t class)
+{
+	struct rr rr;
+
+	diff_record_read(rrset, &rr);
+	rr.class = class;
+	rr.ttl = 0;
+	rr.rdata.pos = rr.rdata.end;
+	return rr;
+}
+
 /*
  * Deletes the RRset as a whole (RFC 2136 2.5.2). In PowerDNS, a deletion by
  * value misses a record that was loaded in another text form.
@@ -187,10 +200,7 @@ add_deletion(const struct repair *repair, struct builder *builder,
 	/* Omit a needless deletion, which is slow in PowerDNS. */
 	if (!targets_contain(diff_rrset_targets(rrset), repair->target))
 		return;
-	diff_record_read(rrset, &rr);
-	rr.class = CLASS_ANY;
-	rr.ttl = 0;
-	rr.rdata.pos = rr.rdata.end;
+	rr = without_data(rrset, CLASS_ANY);
 	builder_add(builder, MSG_UPDATE, &rr);
 }
 
@@ -283,6 +293,23 @@ mark_written(struct repair *repair, struct diff_record *rrset)
 	repair->has_progress = true;
 }
 
+/* Returns whether the RRset is a CNAME, of which the target has none. */
+static bool
+is_absent_cname(const struct repair *repair, const struct diff_record *rrset)
+{
+	return rrset->type == TYPE_CNAME &&
+	       !targets_contain(diff_rrset_targets(rrset), repair->target);
+}
+
+/* Adds the prerequisite that the RRset does not exist (RFC 2136 2.4.3). */
+static void
+require_absence(struct builder *builder, const struct diff_record *rrset)
+{
+	struct rr rr = without_data(rrset, CLASS_NONE);
+
+	builder_add(builder, MSG_PREREQ, &rr);
+}
+
 /* Writes one RRset, or none if rrset is NULL, and replaces the name's stamp. */
 static int
 write_rrset(struct repair *repair, struct diff_name *name,
@@ -292,6 +319,14 @@ write_rrset(struct repair *repair, struct diff_name *name,
 	int rcode;
 
 	add_stamp(repair, builder, MSG_PREREQ, name, &name->guard);
+	/*
+	 * Guard the deletion of prepare_cname(), which no stamp shows. Suppose
+	 * that a restore has undone it. Knot would ignore the new CNAME, and
+	 * the old one would get its version.
+	 * Test: test_repair_of_a_name, "CNAME is back".
+	 */
+	if (rrset != NULL && is_absent_cname(repair, rrset))
+		require_absence(builder, rrset);
 	if (rrset != NULL)
 		add_rrset(repair, builder, rrset);
 	add_stamp(repair, builder, MSG_UPDATE, name, stamp);

@@ -1,8 +1,9 @@
 /* SPDX-License-Identifier: ISC */
 /*
  * The messages of a repair, given the target's responses. In a transcript, "-a"
- * deletes an RRset, "+a1" adds a record (see sync_build.h), "=" writes the
- * stamp, "?" tests the permissions, and ";" ends a message.
+ * deletes an RRset, "!a" requires that it does not exist, "+a1" adds a record
+ * (see sync_build.h), "=" writes the stamp, "?" tests the permissions, and ";"
+ * ends a message.
  */
 #include "sync/io/repair.h"
 
@@ -46,6 +47,8 @@ transcribe(const struct rr *rr)
 		letter++;
 	if (rr->class == CLASS_ANY)
 		sbuf_addf(&x.sent, "-%c", *letter);
+	else if (rr->class == CLASS_NONE)
+		sbuf_addf(&x.sent, "!%c", *letter);
 	else
 		sbuf_addf(&x.sent, "+%c%c", *letter,
 		    rr->rdata.base[rr->rdata.pos + 2]);
@@ -184,8 +187,12 @@ test_repair_of_a_name(void **state)
 		false},
 	    {"other CNAME", &current, "c1", "c2", "c50", "", "+c2=;=;", "c50",
 		1, false},
-	    {"TTL of a CNAME", &current, "c1", "C1", "c50", "", "-c;+c1=;=;",
+	    {"TTL of a CNAME", &current, "c1", "C1", "c50", "", "-c;!c+c1=;=;",
 		"c50", 1, false},
+	    {"CNAME is back", &current, "c1", "C1", "c50", ".G", "-c;!c+c1=;",
+		"", 1, false},
+	    {"address to CNAME", &current, "a1", "c1", "*50", "",
+		"-a=;!c+c1=;=;", "*50", 1, false},
 	    {"CNAME to address", &current, "c1", "a1", "*50", "", "-c=;+a1=;=;",
 		"*50", 1, false},
 	    {"CNAME is blocked", &current, "a1", "c1", "*50", "R", "-a=;", "",
