@@ -90,6 +90,7 @@ pending_mark_sent(struct pending_table *table, struct pending *pending,
 	    pending_find(table, PROTO_TCP, id) != NULL)
 		return false;
 	pending->forward.id = id;
+	pending->sequence = ++table->sent_sequence;
 	pending->times_sent++;
 	set_state(table, pending, PENDING_SENT);
 	LIST_INSERT_HEAD(&table->buckets[bucket_of(id)], pending, hash_link);
@@ -104,6 +105,7 @@ pending_follow(struct pending_table *table, struct pending *pending,
 	       leader->state == PENDING_SENT);
 	assert(pending->proto == leader->proto);
 	pending->forward = leader->forward;
+	pending->sequence = leader->sequence;
 	pending->stream_start = leader->stream_start;
 	pending->is_grouped = leader->is_grouped;
 	pending->is_follower = true;
@@ -142,6 +144,15 @@ pending_find_next(const struct pending *pending)
 }
 
 void
+pending_note_response(struct pending_table *table,
+    const struct pending *pending)
+{
+	assert(has_id(pending->state));
+	if (pending->sequence > table->responded_sequence)
+		table->responded_sequence = pending->sequence;
+}
+
+void
 pending_requeue(struct pending_table *table, struct pending *pending)
 {
 	set_state(table, pending, PENDING_WAITING);
@@ -166,6 +177,14 @@ pending_is_empty(const struct pending_table *table)
 	return table->count[PENDING_WAITING] == 0 &&
 	       table->count[PENDING_SENT] == 0 &&
 	       table->count[PENDING_OVERDUE] == 0;
+}
+
+bool
+pending_is_overtaken(const struct pending_table *table,
+    const struct pending *pending)
+{
+	assert(has_id(pending->state));
+	return pending->sequence < table->responded_sequence;
 }
 
 struct pending *

@@ -55,6 +55,7 @@ struct pending {
 	struct job_id job_id; /* from struct target_job */
 	uint64_t start_us; /* time of submission */
 	uint64_t sent_us;
+	uint64_t sequence; /* of its message, among those sent to the target */
 	struct forward_state forward;
 	enum proto proto;
 	uint8_t times_sent;
@@ -80,6 +81,8 @@ struct pending_table {
 	size_t count[PENDING_STATES];
 	size_t nleaders; /* SENT requests that are no followers */
 	size_t awaited[2]; /* sent and overdue requests, by enum proto */
+	uint64_t sent_sequence; /* of the last message that was sent */
+	uint64_t responded_sequence; /* the highest that has had a response */
 	struct pending_bucket buckets[PENDING_BUCKETS]; /* by ID */
 };
 
@@ -102,6 +105,9 @@ struct pending *pending_find(const struct pending_table *table,
 /* Continues pending_find(): returns the preceding request of the same message,
  * or NULL. */
 struct pending *pending_find_next(const struct pending *pending);
+/* Notes that the message of a sent or overdue request has had a response. */
+void pending_note_response(struct pending_table *table,
+    const struct pending *pending);
 /* Releases the ID of the request and moves it to the front of the send
  * queue. */
 void pending_requeue(struct pending_table *table, struct pending *pending);
@@ -112,6 +118,10 @@ void pending_remove(struct pending_table *table, struct pending *pending);
 
 /* Returns whether no request is waiting, sent or overdue. */
 bool pending_is_empty(const struct pending_table *table);
+/* Returns whether a message that was sent after that of a sent or overdue
+ * request has had a response, over either protocol. */
+bool pending_is_overtaken(const struct pending_table *table,
+    const struct pending *pending);
 /* Returns the oldest request that awaits a response, or NULL. */
 struct pending *pending_oldest_sent(const struct pending_table *table);
 

@@ -258,6 +258,7 @@ target_request_handle_response(struct target *target, enum proto proto,
 		target_request_count(target, TSTAT_UNKNOWN_ID);
 		return true;
 	}
+	pending_note_response(&target->table, pending);
 	check_response(target, pending, wire, len);
 	received = pending->received;
 	if (proto == PROTO_TCP)
