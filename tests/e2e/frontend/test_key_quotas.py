@@ -6,7 +6,7 @@ import pytest
 from harness import wire
 from harness.mux import ENDLESS_MS, NO_DEADLINE
 from harness.mux.stats import wait_for_counters
-from harness.scripted.fake import Gate, by_owner, ok
+from harness.scripted.fake import Gate, after, by_owner, ok
 from harness.wait import wait_for
 from harness.wire import (GOLDEN_KEY, REFUSED, ZONE, address, message, question,
                           rr, sign)
@@ -104,6 +104,16 @@ def test_timeout_of_a_target_is_named(start, targets, gate):
     with daemon.tcp_client() as client:
         assert client.exchange(update(GOLDEN_KEY, "slow"))
     wait_until_named(daemon, "no response in time")
+
+
+def test_target_that_is_too_slow_for_a_burst_is_named(start, targets):
+    """No request times out, but the queue outlasts the limit of an update."""
+    one, = targets("one", default=after(0.3, ok))
+    daemon = start([one.config(timeout_ms=1000)],
+                   [GREEDY.config(max_records=1), SECOND])
+    with daemon.udp_client() as client:
+        client.send_all(update(GREEDY, f"g{n}") for n in range(20))
+        daemon.wait_log(": one: update failed .* raise timeout_ms")
 
 
 def test_ban_on_unsigned_queries_is_named(start, targets):

@@ -27,8 +27,9 @@ LEASES, BURST = 12, 30
 KEA_TRANSACTIONS = 32  # at a time
 # The slowest database in doc/design/BENCHMARKS.md 4, and its timeout_ms.
 SLOW_STATEMENT_US, SLOW_TIMEOUT_MS = 10000, 15000
-STALLED_STATEMENT_US = 6000000  # longer than the default timeout_ms
+TOO_SLOW_STATEMENT_US = 15000  # for a burst with the default timeout_ms
 SLOW_BURST_LIMIT_S = 240
+FAILURE = "name=.*update failed"  # in the log
 MAX_RECORDS = 16  # what the manual advises for an untrusted key
 
 
@@ -214,38 +215,43 @@ def test_kea_recovers_a_datagram_that_a_target_has_lost(start, targets, stack,
 
 
 def test_advice_for_a_slow_database_leaves_no_record(rig, shim):
-    """If only timeout_ms is raised, most of these removals fail."""
-    def change_all(kind):
-        start = kea.log_end()
-        for n in range(KEA_TRANSACTIONS):
-            kea.send(name_change(kind, f"pc{n}", f"pc{n}.{FORWARD}",
-                                 f"192.0.2.{n}"))
-        wait_for(lambda: len(kea.results(start)) == KEA_TRANSACTIONS,
-                 "Kea's results are missing", SLOW_BURST_LIMIT_S)
-        assert set(map(tuple, kea.results(start).values())) == {
-            (f"{kind.upper()}_SUCCEEDED",)}
+    """The additions meet the default settings, and lead to the advice. If only
+    timeout_ms is raised, most of the removals fail."""
+    @contextlib.contextmanager
+    def changing_all(kind, statement_us):
+        with ExportedKeaD2(rig.directory / kind, KEA_KEY, daemon) as kea:
+            shim.statement_us = statement_us
+            for n in range(KEA_TRANSACTIONS):
+                kea.send(name_change(kind, f"pc{n}", f"pc{n}.{FORWARD}",
+                                     f"192.0.2.{n}"))
+            yield
+            wait_for(lambda: len(kea.results()) == KEA_TRANSACTIONS,
+                     "Kea's results are missing", SLOW_BURST_LIMIT_S)
+            shim.statement_us = 0
+            assert set(map(tuple, kea.results().values())) == {
+                (f"{kind.upper()}_SUCCEEDED",)}
 
     for _ in range(2):
         with shim.preload(rig.add("pdns", "")).stopped():
             pass
-    daemon, *_ = rig.quick_start(keys=[KEA_KEY],
-                                 listen_udp=f"{HOST}:{free_port()}")
-    shim.statement_us = STALLED_STATEMENT_US
-    assert daemon.send("delete stalled", key=KEA_KEY) == "SERVFAIL"
-    shim.statement_us = 0
-    assert re.search("raise timeout_ms and client_deadline_ms.* half of the new"
-                     ".* export Kea's file again",
-                     explained(daemon.wait_log("name=stalled.*")[0]))
+    daemon, *servers = rig.quick_start(keys=[KEA_KEY],
+                                       listen_udp=f"{HOST}:{free_port()}")
+    with changing_all("add", TOO_SLOW_STATEMENT_US):
+        wait_for(lambda: daemon.log.find(FAILURE), "no update has failed",
+                 SLOW_BURST_LIMIT_S)
+        shim.statement_us = 0
+    names = "|".join(server.name for server in servers)
+    advice = f"({names}): update failed .*raise timeout_ms and client_deadline"
+    assert re.search(f"{advice}.* begin with {SLOW_TIMEOUT_MS} .* half of the "
+                     "new.* export Kea's file again",
+                     explained(daemon.wait_log(f"{FAILURE}.*")[0]))
+    assert re.search(advice, " ".join(
+        daemon.ctl("status", "-v", status=None).split()))
 
     daemon.timeout = {"timeout_ms": SLOW_TIMEOUT_MS}
     daemon.reload(client_deadline_ms=SLOW_TIMEOUT_MS // 2)
     daemon.wait()
-    kea = rig.stack.enter_context(
-        ExportedKeaD2(rig.directory / "d2", KEA_KEY, daemon))
-    change_all("add")
-    daemon.wait()
-    shim.statement_us = SLOW_STATEMENT_US
-    change_all("remove")
-    shim.statement_us = 0
+    with changing_all("remove", SLOW_STATEMENT_US):
+        pass
     for zone in FORWARD, REVERSE4:  # which are empty on the control
         rig.wait_and_compare(daemon, zone=zone)
